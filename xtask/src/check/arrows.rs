@@ -25,6 +25,7 @@ fn layer(folder: &str) -> Option<Layer> {
         | "e2d/etcd"
         | "e2d/backup"
         | "e2d/aws"
+        | "e2d/ec2"
         | "e2d/terminal"
         | "pki"
         | "control-plane/aws"
