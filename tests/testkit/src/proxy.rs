@@ -35,6 +35,8 @@ pub enum Fate {
     Unconditional,
     /// It never reaches the server, and is answered with this status.
     Refused(u16),
+    /// The proxy answers it with this status, these headers and this body.
+    Answered(u16, &'static [(&'static str, &'static str)], &'static str),
     /// It never reaches the server, and the connection breaks.
     Unheard,
     /// Half of its body reaches the server, and the connection breaks.
@@ -180,6 +182,11 @@ async fn pass(server: SocketAddr, fate: Fate, request: Request<Incoming>) -> Res
     match &fate {
         Fate::Refused(status) => {
             return Ok(Response::builder().status(StatusCode::from_u16(*status)?).body(whole(Bytes::new()))?);
+        }
+        Fate::Answered(status, headers, body) => {
+            let response =
+                headers.iter().fold(Response::builder(), |response, &(name, value)| response.header(name, value));
+            return Ok(response.status(*status).body(whole(Bytes::from_static(body.as_bytes())))?);
         }
         Fate::Late(pause) => tokio::time::sleep(*pause).await,
         Fate::Unconditional => {

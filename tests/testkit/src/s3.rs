@@ -68,17 +68,24 @@ impl S3Server {
     ///
     /// This is no moto, or it does not answer.
     pub fn kms_key(&self) -> Result<String> {
+        let answer = self.kms("CreateKey", "{}")?;
+        let arn = answer.split("\"Arn\": \"").nth(1).and_then(|rest| rest.split('"').next());
+        Ok(arn.with_context(|| format!("no key: {answer}"))?.to_owned())
+    }
+
+    /// Calls moto's KMS with a JSON body and returns the HTTP response. The SDK cannot parse some of moto's responses.
+    pub fn kms(&self, operation: &str, body: &str) -> Result<String> {
         // moto looks for the service in the signature, and not at the signature.
         let scope = "Credential=e2d/20260101/us-east-1/kms/aws4_request, SignedHeaders=host, Signature=0";
         let head = [
             "POST / HTTP/1.1",
-            "X-Amz-Target: TrentService.CreateKey",
+            &format!("X-Amz-Target: TrentService.{operation}"),
             "Content-Type: application/x-amz-json-1.1",
             &format!("Authorization: AWS4-HMAC-SHA256 {scope}"),
         ];
-        let answer = tell(self.address, &head.join("\r\n"), "{}")?;
-        let arn = answer.split("\"Arn\": \"").nth(1).and_then(|rest| rest.split('"').next());
-        Ok(arn.with_context(|| format!("no key: {answer}"))?.to_owned())
+        let answer = tell(self.address, &head.join("\r\n"), body)?;
+        ensure!(answer.starts_with("HTTP/1.1 200"), "{operation} failed: {answer}");
+        Ok(answer)
     }
 
     fn start(
