@@ -13,7 +13,7 @@
 //! * **Fresh.** Reads and lists show every write that was confirmed before they began.
 //!
 //! The port says nothing of what objects mean; that is [`crate::archive`] and [`crate::lineage`]. It
-//! has no timeouts and no retries: the caller knows how long it can wait. A future that is dropped may
+//! promises no timeouts and no retries: the caller knows how long it can wait. A future that is dropped may
 //! still have its effect, so a dropped write counts as [`StoreError::Ambiguous`].
 
 mod again;
@@ -23,14 +23,16 @@ mod folder;
 mod key;
 mod memory;
 mod once;
+mod rules;
 
 pub use again::again;
-pub(crate) use each::each;
+pub(crate) use each::{each, next_page};
 pub use error::{Disposition, StoreError};
 pub use folder::{Base, FolderStore};
 pub use key::{InvalidKey, Key, Prefix};
 pub use memory::{Fault, MemoryStore};
 pub(crate) use once::put_once;
+pub use rules::{RuleMode, RuleReport};
 
 use e2d_core::id::Digest;
 use std::fmt;
@@ -206,9 +208,30 @@ pub trait Store: Send + Sync + fmt::Debug {
     /// Deletes an object. That there is none is no error.
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>>;
 
-    /// Sees that the store clears away by itself what no list shows, such as parts of uploads that were broken off. Returns, for people, what in its own
-    /// setting deletes backups: nobody here can keep it from that.
+    /// Tries to delete 1 to [`LIST_LIMIT`] objects with one request, in any order.
+    ///
+    /// Returns `false` if some may remain, as in a store without batch deletes. Use [`Self::delete`] for each then.
+    fn delete_batch<'a>(&'a self, _keys: &'a [Key]) -> BoxFuture<'a, Result<bool, StoreError>> {
+        Box::pin(async { Ok(false) })
+    }
+
+    /// Checks the store's lifecycle rules and, with [`RuleMode::Manage`], updates them. A store that has no such
+    /// feature returns an empty report.
+    fn lifecycle_rules(&self, _mode: RuleMode) -> BoxFuture<'_, RuleReport> {
+        Box::pin(async { RuleReport::default() })
+    }
+
+    /// Calls [`Self::lifecycle_rules`] with [`RuleMode::Manage`] and returns the dangers. If there are none, a failure
+    /// to read or update the rules is an error.
     fn tidy(&self) -> BoxFuture<'_, Result<Vec<String>, StoreError>> {
-        Box::pin(async { Ok(Vec::new()) })
+        Box::pin(async {
+            let RuleReport { dangers, unreadable, unwritable } = self.lifecycle_rules(RuleMode::Manage).await;
+            match unreadable.or(unwritable) {
+                Some(why) if dangers.is_empty() => {
+                    Err(StoreError::Unreachable { object: self.describe(), source: why.into() })
+                }
+                _ => Ok(dangers),
+            }
+        })
     }
 }

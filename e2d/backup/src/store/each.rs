@@ -1,6 +1,6 @@
 //! Lists of any length.
 
-use super::{Entry, Key, LIST_LIMIT, Prefix, Store, StoreError};
+use super::{Entry, Key, LIST_LIMIT, Page, Prefix, Store, StoreError};
 
 /// Goes through all objects whose keys begin like this, from the first one behind `after`.
 pub(crate) async fn each(
@@ -11,16 +11,22 @@ pub(crate) async fn each(
 ) -> Result<(), StoreError> {
     let prefix = Prefix::known(prefix);
     loop {
-        let page = store.list(&prefix, after.as_ref(), LIST_LIMIT).await?;
-        let last = page.entries.last().map(|entry| entry.key.clone());
-        if page.more && last <= after {
-            let source = "a list that does not go on".into();
-            return Err(StoreError::Malformed { object: store.describe() + prefix.as_str(), source });
-        }
-        after = last;
+        let page = next_page(store, &prefix, &mut after).await?;
         page.entries.into_iter().for_each(&mut then);
         if !page.more {
             return Ok(());
         }
     }
+}
+
+/// Lists the page that follows `after`, and moves `after` to its end.
+pub(crate) async fn next_page(store: &dyn Store, prefix: &Prefix, after: &mut Option<Key>) -> Result<Page, StoreError> {
+    let page = store.list(prefix, after.as_ref(), LIST_LIMIT).await?;
+    let last = page.entries.last().map(|entry| entry.key.clone());
+    if page.more && last <= *after {
+        let source = "a list that does not go on".into();
+        return Err(StoreError::Malformed { object: store.describe() + prefix.as_str(), source });
+    }
+    *after = last;
+    Ok(page)
 }
