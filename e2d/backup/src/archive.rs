@@ -22,7 +22,9 @@ mod unnamed;
 mod write;
 
 pub(crate) use check::MAX_CHECK_BYTES;
-pub use check::{Check, CheckError, Drill, DrillResult, Found, Outcome, Took, check, read_back, record, record_drill};
+pub use check::{
+    Check, CheckError, Drill, DrillResult, Found, Outcome, Took, check, mark_damaged, read_back, record, record_drill,
+};
 pub use decode::{DecodeError, decode};
 pub use encode::{EncodeError, Encoded, SnapshotForm, encode};
 pub(crate) use encode::{fill, is_database};

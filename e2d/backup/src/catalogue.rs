@@ -6,6 +6,7 @@
 //! nobody can read or that counts as not verified, with the reason. What can be read and is bad is in it too,
 //! as such: damaged, unreadable by this version, or incomplete.
 
+mod deltas;
 mod list;
 mod objects;
 mod reader;
@@ -23,7 +24,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// The most archives that are read once. Retention keeps some 300 of them.
-const MAX_ARCHIVES: usize = 20_000;
+pub(crate) const MAX_ARCHIVES: usize = 20_000;
 /// How many archives that cannot be restored may be newer than the newest that can.
 const MOST_PASSED_OVER: usize = 16;
 
@@ -118,7 +119,7 @@ impl Contents {
     }
 
     /// The newest revision that can be had from an archive: its own, or where the segments behind it lead. Of those that are older than the newest
-    /// verified one it is not known, and theirs is the answer.
+    /// verified one it is not known, and theirs is the answer. If a newer snapshot is damaged, the three newest remaining ones are followed.
     /// Nothing follows what was made of a sealed disk.
     #[must_use]
     pub fn reaches(&self, listed: &Listed) -> Revision {

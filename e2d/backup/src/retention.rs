@@ -3,23 +3,30 @@
 //! Only what is this lineage's for certain is touched: its archives by their manifests, its recorded changes by the ids of its etcd clusters. An archive
 //! loses its manifest last: what a crash leaves of it is listed as damaged, and goes the next time.
 
+mod pruner;
+mod scan;
+
+pub use pruner::Pruner;
+
 use crate::archive::{Archive, ArchiveName, Part};
 use crate::catalogue::{Contents, Listed};
 use crate::lineage;
-use crate::segment::{SegmentName, Stream, all_segments, key_places};
-use crate::store::{Key, Store, StoreError};
+use crate::segment::{SegmentName, Stream, key_places};
+use crate::store::{Key, LIST_LIMIT, Store, StoreError};
 use e2d_core::id::{ArchiveId, Epoch, Revision};
 use e2d_core::lineage::Lineage;
 use e2d_core::retention::{Kept, Recorded, Rules, is_over, superfluous};
 use jiff::Timestamp;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;
 
 /// How many objects are deleted at once.
 const AT_ONCE: usize = 16;
 /// How many recorded changes are deleted between two looks at the lineage.
-const BETWEEN_LOOKS: usize = 256;
+const BETWEEN_LOOKS: usize = LIST_LIMIT;
+
+type Cursors = BTreeMap<Stream, scan::Cursor>;
 
 /// What may go.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -50,6 +57,18 @@ pub async fn find(
     now: Timestamp,
     rules: &Rules,
 ) -> Result<Superfluous, StoreError> {
+    find_from(store, contents, lineage, now, rules, &mut Cursors::new()).await
+}
+
+/// Like [`find`], but lists deltas from the cursors and advances them.
+async fn find_from(
+    store: &dyn Store,
+    contents: &Contents,
+    lineage: &Lineage,
+    now: Timestamp,
+    rules: &Rules,
+    cursors: &mut Cursors,
+) -> Result<Superfluous, StoreError> {
     let now = now.as_second();
     let archives = kept(contents, lineage);
     let gone: BTreeSet<ArchiveId> = superfluous(&archives, lineage, now, rules).into_iter().collect();
@@ -63,18 +82,21 @@ pub async fn find(
     let past = lineage.history.iter().map(|past| Stream { epoch: past.epoch, cluster: past.cluster_id });
     let current = Stream { epoch: lineage.epoch, cluster: lineage.cluster_id() };
     let ours: BTreeSet<Stream> = past.chain([current]).collect();
-    let mut left = BTreeSet::new();
-    for name in all_segments(store).await?.into_iter().filter(|name| ours.contains(&name.stream)) {
-        let SegmentName { stream, follows, last, written_at, .. } = name;
-        if is_over(&Recorded { epoch: stream.epoch, follows, last, written_at }, &archives, lineage, now, rules) {
-            found.segments.push(name);
-        } else {
-            left.insert(stream);
+    let recent = now.saturating_sub_unsigned(rules.everything().as_secs())..=now;
+    let is_expired = |&SegmentName { stream, follows, last, written_at, .. }: &SegmentName| {
+        is_over(&Recorded { epoch: stream.epoch, follows, last, written_at }, &archives, lineage, now, rules)
+    };
+    let places = key_places(store).await?;
+    cursors.retain(|stream, _| ours.contains(stream));
+    for stream in ours {
+        let cursor = cursors.entry(stream).or_default();
+        // A data key is deleted only after a fresh listing of its stream.
+        if stream == current || !cursor.is_empty || places.iter().any(|(owner, _)| *owner == stream) {
+            found.segments.extend(cursor.scan(store, stream, &recent, &is_expired).await?);
         }
     }
     // Whoever writes now may not have written anything yet.
-    let is_unused = |stream: &Stream| ours.contains(stream) && *stream != current && !left.contains(stream);
-    let places = key_places(store).await?;
+    let is_unused = |stream: &Stream| *stream != current && cursors.get(stream).is_some_and(|cursor| cursor.is_empty);
     found.keys = places.into_iter().filter(|(stream, _)| is_unused(stream)).map(|(_, place)| place.object()).collect();
     found.remains = remains(contents, &archives, lineage);
     Ok(found)
@@ -125,7 +147,9 @@ pub async fn delete(store: &Arc<dyn Store>, found: &Superfluous, lineage: &Linea
     let keys: Vec<Key> = found.segments.iter().map(SegmentName::key).chain(found.keys.iter().cloned()).collect();
     for some in keys.chunks(BETWEEN_LOOKS) {
         stands(&**store, lineage).await?;
-        delete_all(store, some).await?;
+        if !store.delete_batch(some).await? {
+            delete_all(store, some).await?;
+        }
     }
     Ok(())
 }

@@ -160,9 +160,9 @@ async fn an_archive_whose_manifest_cannot_be_read_is_there_all_the_same() {
     assert_eq!((all.archives.len(), all.others()), (0, Others::Ours), "{all:?}");
 }
 
-/// A store that remembers which objects were read.
+/// A store that remembers which objects were read, and where each list began.
 #[derive(Debug)]
-struct Counting(MemoryStore, Arc<Mutex<Vec<Key>>>);
+struct Counting(MemoryStore, Arc<Mutex<Vec<Key>>>, Mutex<Vec<Option<Key>>>);
 
 impl Store for Counting {
     fn describe(&self) -> String {
@@ -189,6 +189,7 @@ impl Store for Counting {
         after: Option<&'a Key>,
         limit: usize,
     ) -> BoxFuture<'a, Result<Page, StoreError>> {
+        self.2.lock().unwrap().push(after.cloned());
         self.0.list(prefix, after, limit)
     }
 
@@ -220,7 +221,7 @@ struct Looker {
 impl Looker {
     fn new(keep: usize) -> Self {
         let (memory, read) = (MemoryStore::new(), Arc::default());
-        let store = Arc::new(Counting(memory.clone(), Arc::clone(&read)));
+        let store = Arc::new(Counting(memory.clone(), Arc::clone(&read), Mutex::default()));
         Self { memory, read, reader: Reader::new(store, Keys::default(), keep) }
     }
 
@@ -331,7 +332,7 @@ async fn of_too_many_archives_the_newest_are_seen() {
 #[tokio::test]
 async fn the_newest_of_an_epoch_is_found_by_reading_little() {
     let (memory, read) = (MemoryStore::new(), Arc::default());
-    let store = Counting(memory.clone(), Arc::clone(&read));
+    let store = Counting(memory.clone(), Arc::clone(&read), Mutex::default());
     let newest = async |epoch| {
         let (found, damaged) = catalogue::newest(&store, &Keys::default(), LINEAGE, Epoch(epoch)).await.unwrap();
         let revision = |archive: &Archive| archive.manifest.revision.0;
@@ -494,4 +495,87 @@ async fn only_what_is_ours_and_over_is_deleted() {
     }
     assert!(find().await.is_empty());
     assert_eq!(store.get(&half.key(Part::Data), 99).await.unwrap().map(|found| found.bytes.len()), Some(18));
+}
+
+/// S3 S15
+#[tokio::test]
+async fn older_snapshots_reach_the_end_once_newer_ones_are_marked_damaged() {
+    let store = MemoryStore::new();
+    let snapshots = [10, 20, 30, 40, 50].map(|revision| verified(&store, revision));
+    // Revisions 16 to 20 are missing.
+    for range in [(10, 15), (20, 33), (33, 50), (50, 55)] {
+        segment(&store, 0xc, range);
+    }
+    let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
+    let expected: [&[i64]; 5] = [&[10, 20, 30, 40, 55], &[10, 55, 55, 55], &[10, 55, 55], &[10, 55], &[15]];
+    for (newest, expected) in snapshots.iter().rev().zip(expected) {
+        let contents = reader.read().await.unwrap();
+        assert_eq!(contents.archives.iter().map(|listed| contents.reaches(listed).0).collect::<Vec<_>>(), expected);
+        assert_eq!(contents.damaged.len(), snapshots.len() - expected.len());
+        let error = std::io::Error::other("checksum mismatch");
+        archive::mark_damaged(&store, newest, &error, NodeId(1), Nonce(2), Timestamp::UNIX_EPOCH).await.unwrap();
+    }
+}
+
+/// Plants the delta of a cluster that writes one revision a second.
+fn delta(store: &MemoryStore, epoch: u64, second: i64) -> Key {
+    let stream = Stream { epoch: Epoch(epoch), cluster: ClusterId(0xc) };
+    let (follows, last) = (Revision(second - 1), Revision(second));
+    let name = SegmentName { stream, last, follows, written_at: second, writer: Nonce(1), encrypted: false };
+    store.plant(name.key(), "never read here");
+    name.key()
+}
+
+/// An hour in a busy cluster's third epoch, with a read every five minutes.
+#[tokio::test(start_paused = true)]
+async fn polling_lists_from_a_cursor() {
+    let store = Arc::new(Counting(MemoryStore::new(), Arc::default(), Mutex::default()));
+    for epoch in 1..=3 {
+        record(&store.0, &plant_as(&store.0, Manifest { epoch: Epoch(epoch), ..manifest(1) }), sound(1));
+    }
+    let mut reader = Reader::new(store.clone(), Keys::default(), 100);
+    reader.read().await.unwrap();
+    store.2.lock().unwrap().clear();
+    for second in 2..=3600 {
+        delta(&store.0, 3, second);
+        if second % 300 == 0 {
+            tokio::time::advance(Duration::from_mins(5)).await;
+            let contents = reader.read().await.unwrap();
+            assert_eq!(contents.reaches(&contents.archives[2]), Revision(second));
+        }
+    }
+    assert_eq!(store.2.lock().unwrap().len(), 28);
+
+    store.delete(&delta(&store.0, 3, 100)).await.unwrap();
+    tokio::time::advance(Duration::from_mins(30)).await;
+    let contents = reader.read().await.unwrap();
+    assert_eq!(contents.reaches(&contents.archives[2]), Revision(99), "a rescan finds the gap");
+}
+
+/// S14: hourly runs skip the delete markers before the expired deltas and the recent deltas after them.
+#[tokio::test]
+async fn pruning_lists_from_a_cursor() {
+    let store = Arc::new(Counting(MemoryStore::new(), Arc::default(), Mutex::default()));
+    let shared: Arc<dyn Store> = store.clone();
+    store.0.plant(Key::new(lineage::KEY).unwrap(), lineage().encode(""));
+    let deltas: Vec<Key> = (1..=20_000).map(|second| delta(&store.0, 1, second)).collect();
+    verified(&store.0, 20_000);
+    let mut pruner = retention::Pruner::default();
+    let mut prune = async |hours: i64| {
+        store.1.lock().unwrap().clear();
+        store.2.lock().unwrap().clear();
+        let now = Timestamp::from_second(hours * 3600 + 1).unwrap();
+        let contents = pruner.snapshots(&shared, &Keys::default()).await?;
+        pruner.prune(&shared, &contents, &lineage(), now, &Rules::default()).await
+    };
+    store.0.fail_on(deltas[5].as_str(), Fault::Down, 1);
+    prune(25).await.unwrap_err();
+    assert!(prune(25).await.unwrap().segments.iter().any(|name| name.key() == deltas[5]));
+    assert_eq!(prune(26).await.unwrap().segments.len(), 3600);
+    let lists = store.2.lock().unwrap().clone();
+    assert_eq!(lists[..3], [None, None, Some(deltas[3599].clone())], "snapshots, keys, deltas");
+    assert_eq!(lists.len(), 7);
+    assert!(store.1.lock().unwrap().iter().all(|key| key.as_str() == lineage::KEY), "manifests are cached");
+    let left = e2d_backup::segment::all_segments(&store.0).await.unwrap();
+    assert!(left.iter().map(|name| name.last.0).eq(7201..=20_000));
 }

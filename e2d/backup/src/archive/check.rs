@@ -215,6 +215,21 @@ pub async fn record(
     put(store, archive, |before| Some(kept(before))).await.map(|written| written.unwrap_or(check))
 }
 
+/// Marks a snapshot as damaged, replacing any earlier check. Every catalogue reader sees it at its next read.
+///
+/// Call it only for an error that proves damage: see [`FetchError::is_damage`].
+pub async fn mark_damaged(
+    store: &dyn Store,
+    archive: &Archive,
+    error: &(dyn Error + Sync),
+    by: NodeId,
+    nonce: Nonce,
+    checked_at: Timestamp,
+) -> Result<Check, CheckError> {
+    let outcome = damaged(error);
+    record(store, archive, outcome, by, nonce, checked_at).await
+}
+
 /// Records what came of a drill with an archive that was verified. Returns whether that is still known: else nothing is recorded.
 pub async fn record_drill(
     store: &dyn Store,

@@ -6,15 +6,16 @@
 //!
 //! [`Stamp`]: crate::store::Stamp
 
+use super::deltas::Deltas;
 use super::list::{self, Archives, Parts};
 use super::objects::{Objects, Wanted, chain};
-use super::{Contents, Listed, Unreadable, Way};
+use super::{Contents, Listed, Unreadable};
 use crate::archive::{ArchiveName, FOLDER};
 use crate::keys::{KeyError, Keys};
 use crate::lineage;
-use crate::segment::{self, Chain, Stream};
-use crate::store::{Prefix, Store, StoreError};
-use e2d_core::id::{ArchiveId, Revision};
+use crate::segment;
+use crate::store::{Entry, Prefix, Store, StoreError};
+use e2d_core::id::{ArchiveId, Epoch};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,11 +24,8 @@ use tokio::time::Instant;
 
 /// How many archives are read at once.
 const AT_ONCE: usize = 16;
-/// Of how many clusters, the newest, it is looked how far their segments lead: a new epoch may have no archive yet.
-const FOLLOWED: usize = 3;
-
-/// How often it is looked whether all segments are there that lead on from the newest archives.
-const WHOLE_EVERY: Duration = Duration::from_mins(1);
+/// How often Go e2d's backups are listed once the store has a verified snapshot of a running cluster.
+const OLD_EVERY: Duration = Duration::from_hours(1);
 
 /// Whoever looks at a store again and again.
 #[derive(Debug)]
@@ -38,16 +36,16 @@ pub struct Reader {
     known: BTreeMap<ArchiveName, Objects>,
     /// The last archive whose data key was unwrapped.
     opened: Option<ArchiveId>,
-    /// How far segments led at the last look: from there on they are looked at alone, until it is looked again whether all of them are still there.
-    ways: BTreeMap<Stream, Way>,
-    whole_at: Option<Instant>,
+    deltas: Deltas,
+    /// Go e2d's backups, and when they were listed.
+    old: Option<(Vec<Entry>, Instant)>,
 }
 
 impl Reader {
     /// A reader that has seen nothing yet, and that looks at the newest `keep` archives alone.
     #[must_use]
     pub fn new(store: Arc<dyn Store>, keys: Keys, keep: usize) -> Self {
-        Self { store, keys, keep, known: BTreeMap::new(), opened: None, ways: BTreeMap::new(), whole_at: None }
+        Self { store, keys, keep, known: BTreeMap::new(), opened: None, deltas: Deltas::default(), old: None }
     }
 
     /// The store.
@@ -58,7 +56,14 @@ impl Reader {
 
     /// Looks. After an error, what had been read until then need not be read again.
     pub async fn read(&mut self) -> Result<Contents, StoreError> {
-        let old = list::old(&*self.store).await?;
+        let mut contents = self.snapshots().await?;
+        contents.old = self.old_backups(&contents).await?;
+        contents.ways = self.deltas.follow(&*self.store, &self.keys, &contents).await?;
+        Ok(contents)
+    }
+
+    /// Reads everything except Go e2d's backups and the reach of the deltas.
+    pub(crate) async fn snapshots(&mut self) -> Result<Contents, StoreError> {
         let Archives { named, left_out, foreign } = list::archives(&*self.store, FOLDER, self.keep).await?;
         self.known.retain(|name, _| named.contains_key(name));
         self.learn(&named).await?;
@@ -66,14 +71,12 @@ impl Reader {
             // Where nobody lets us in any more, nothing was learned: then it is no matter of single objects.
             lineage::read(&*self.store).await?;
         }
-        let mut contents = Contents { left_out, old, foreign, ..Contents::default() };
+        let mut contents = Contents { left_out, foreign, ..Contents::default() };
         let nothing = Objects::default();
         for (name, parts) in &named {
             self.known.get(name).unwrap_or(&nothing).sort_into(&mut contents, &self.keys, *name, parts);
         }
         self.open_newest(&mut contents).await?;
-        self.follow(&contents).await?;
-        contents.ways = self.ways.clone();
         contents.has_only_segments = named.is_empty() && self.has_segments().await?;
         Ok(contents)
     }
@@ -82,26 +85,18 @@ impl Reader {
         Ok(!self.store.list(&Prefix::known(segment::FOLDER), None, 1).await?.entries.is_empty())
     }
 
-    /// Looks how far segments lead from the newest archive of each cluster that is verified, or is there at all.
-    async fn follow(&mut self, contents: &Contents) -> Result<(), StoreError> {
-        let mut bases: BTreeMap<Stream, (bool, Revision)> = BTreeMap::new();
-        for listed in contents.archives.iter().filter(|listed| !listed.archive.manifest.sealed) {
-            let base = bases.entry(listed.stream()).or_default();
-            *base = (*base).max((listed.verified.is_some(), listed.revision()));
+    /// Lists Go e2d's backups. They decide whether a store is empty, so the cache is used only when it clearly is not.
+    async fn old_backups(&mut self, contents: &Contents) -> Result<Vec<Entry>, StoreError> {
+        let is_ours = |listed: &Listed| listed.verified.is_some() && listed.archive.manifest.epoch > Epoch(0);
+        if let Some((old, listed_at)) = &self.old
+            && listed_at.elapsed() < OLD_EVERY
+            && contents.archives.iter().any(is_ours)
+        {
+            return Ok(old.clone());
         }
-        if self.whole_at.is_none_or(|at| at.elapsed() >= WHOLE_EVERY) {
-            (self.ways, self.whole_at) = (BTreeMap::new(), Some(Instant::now()));
-        }
-        let newest = bases.into_iter().rev().take(FOLLOWED);
-        let mut ways = BTreeMap::new();
-        for (stream, (_, from)) in newest {
-            let known = self.ways.get(&stream).filter(|way| way.from <= from && from <= way.reaches);
-            let reached = known.map_or(from, |way| way.reaches);
-            let names = segment::usable(&*self.store, &self.keys, stream, reached).await?.into_keys().collect();
-            ways.insert(stream, Way { from, reaches: Chain::find(names, reached, Revision(i64::MAX)).reaches });
-        }
-        self.ways = ways;
-        Ok(())
+        let old = list::old(&*self.store).await?;
+        self.old = Some((old.clone(), Instant::now()));
+        Ok(old)
     }
 
     /// Unwraps the data key of the newest archive that is encrypted. A master key is known by its name, and only this shows that it

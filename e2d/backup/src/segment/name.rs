@@ -45,7 +45,7 @@ pub struct SegmentName {
 }
 
 impl Stream {
-    fn folder(self, root: &str) -> String {
+    pub(crate) fn folder(self, root: &str) -> String {
         format!("{root}{:0DIGITS$}/{}/", self.epoch.0, self.cluster)
     }
 

@@ -1,0 +1,127 @@
+//! Tracks how far each cluster's deltas reach, with as few LIST requests as possible.
+//!
+//! A read lists only the deltas past the known end of a chain. An occasional rescan detects deleted deltas.
+
+use super::{Contents, Listed, Way};
+use crate::keys::Keys;
+use crate::segment::{self, Chain, SegmentName, Stream};
+use crate::store::{LIST_LIMIT, Store, StoreError};
+use e2d_core::id::Revision;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Number of streams to follow, newest first: a new epoch may have no snapshot yet.
+const FOLLOWED: usize = 3;
+/// Number of snapshots to follow when a newer one is damaged. Retention guarantees the deltas of three.
+const FALLBACKS: usize = 3;
+/// Rescan interval of a chain that fits in one page, where a rescan costs no extra request.
+const RESCAN_SHORT: Duration = Duration::from_mins(1);
+/// Rescan interval of a longer chain.
+const RESCAN_LONG: Duration = Duration::from_mins(30);
+/// Rescan interval of a superseded stream, which is not listed in between.
+const RESCAN_SUPERSEDED: Duration = Duration::from_hours(6);
+
+/// The cursors of the followed streams.
+#[derive(Debug, Default)]
+pub(super) struct Deltas(BTreeMap<Stream, Cursor>);
+
+/// The snapshots that a stream is followed from. Any change triggers a rescan.
+#[derive(Debug, PartialEq, Eq)]
+struct Bases {
+    /// Revision of the newest verified snapshot, or of the newest one if none is verified.
+    best: Revision,
+    /// Revisions of older snapshots to follow too, in ascending order.
+    older: Vec<Revision>,
+    /// Whether a later epoch of the same lineage has a verified snapshot.
+    superseded: bool,
+}
+
+#[derive(Debug)]
+struct Cursor {
+    bases: Bases,
+    way: Way,
+    /// Number of deltas that a rescan would list.
+    count: usize,
+    scanned_at: Instant,
+}
+
+impl Deltas {
+    /// Updates the cursors and returns how far each followed stream reaches.
+    pub(super) async fn follow(
+        &mut self,
+        store: &dyn Store,
+        keys: &Keys,
+        contents: &Contents,
+    ) -> Result<BTreeMap<Stream, Way>, StoreError> {
+        let streams: BTreeSet<Stream> = unsealed(contents).map(Listed::stream).collect();
+        let streams: Vec<Stream> = streams.into_iter().rev().take(FOLLOWED).collect();
+        self.0.retain(|stream, _| streams.contains(stream));
+        for stream in streams {
+            let Some(bases) = Bases::of(contents, stream) else { continue };
+            match self.0.get_mut(&stream).filter(|cursor| cursor.bases == bases && !cursor.needs_rescan()) {
+                Some(_) if bases.superseded => {}
+                Some(cursor) => cursor.advance(list(store, keys, stream, cursor.way.reaches).await?),
+                None => {
+                    let names = list(store, keys, stream, bases.older.first().copied().unwrap_or(bases.best)).await?;
+                    self.0.insert(stream, Cursor::new(bases, names));
+                }
+            }
+        }
+        Ok(self.0.iter().map(|(stream, cursor)| (*stream, cursor.way)).collect())
+    }
+}
+
+impl Bases {
+    fn of(contents: &Contents, stream: Stream) -> Option<Self> {
+        let mut ranked: Vec<&Listed> = unsealed(contents).filter(|listed| listed.stream() == stream).collect();
+        ranked.sort_by_key(|listed| (listed.verified.is_some(), listed.revision()));
+        let best = ranked.pop()?;
+        let manifest = &best.archive.manifest;
+        let mut damaged = contents.damaged.iter().map(|damaged| damaged.name);
+        let mut older = Vec::new();
+        if damaged.any(|name| name.epoch == stream.epoch && name.revision >= manifest.revision) {
+            let revisions = ranked.iter().rev().map(|listed| listed.revision());
+            older.extend(revisions.filter(|revision| *revision < best.revision()).take(FALLBACKS - 1));
+            older.sort_unstable();
+        }
+        let superseded = unsealed(contents).any(|listed| {
+            let other = &listed.archive.manifest;
+            listed.verified.is_some() && other.lineage == manifest.lineage && other.epoch > stream.epoch
+        });
+        Some(Self { best: best.revision(), older, superseded })
+    }
+}
+
+impl Cursor {
+    fn new(bases: Bases, names: Vec<SegmentName>) -> Self {
+        let connects = |from: &Revision| Chain::find(names.clone(), *from, bases.best).reaches >= bases.best;
+        let from = bases.older.iter().copied().find(connects).unwrap_or(bases.best);
+        let mut cursor = Self { bases, way: Way { from, reaches: from }, count: 0, scanned_at: Instant::now() };
+        cursor.advance(names);
+        cursor
+    }
+
+    fn advance(&mut self, names: Vec<SegmentName>) {
+        let chain = Chain::find(names, self.way.reaches, Revision(i64::MAX));
+        self.count += chain.segments.len();
+        self.way.reaches = chain.reaches;
+    }
+
+    fn needs_rescan(&self) -> bool {
+        let interval = match self.count {
+            _ if self.bases.superseded => RESCAN_SUPERSEDED,
+            ..LIST_LIMIT => RESCAN_SHORT,
+            _ => RESCAN_LONG,
+        };
+        self.scanned_at.elapsed() >= interval
+    }
+}
+
+fn unsealed(contents: &Contents) -> impl Iterator<Item = &Listed> {
+    contents.archives.iter().filter(|listed| !listed.archive.manifest.sealed)
+}
+
+async fn list(store: &dyn Store, keys: &Keys, stream: Stream, after: Revision) -> Result<Vec<SegmentName>, StoreError> {
+    Ok(segment::usable(store, keys, stream, after).await?.into_keys().collect())
+}

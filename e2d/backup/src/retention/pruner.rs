@@ -1,0 +1,44 @@
+//! Periodic pruning that does not repeat the reads of earlier runs.
+
+use super::{Cursors, Superfluous, delete, find_from};
+use crate::catalogue::{Contents, MAX_ARCHIVES, Reader};
+use crate::keys::Keys;
+use crate::store::{Store, StoreError};
+use e2d_core::lineage::Lineage;
+use e2d_core::retention::Rules;
+use jiff::Timestamp;
+use std::sync::Arc;
+
+/// State kept between prune runs. Use it with one store and one set of keys.
+///
+/// In a versioned bucket each deleted delta leaves a delete marker that S3 has to scan. A run therefore
+/// starts listing after the deltas that earlier runs deleted.
+#[derive(Debug, Default)]
+pub struct Pruner {
+    reader: Option<Reader>,
+    cursors: Cursors,
+}
+
+impl Pruner {
+    /// Reads the snapshots in the catalogue, without following their deltas.
+    pub async fn snapshots(&mut self, store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
+        self.reader.get_or_insert_with(|| Reader::new(store.clone(), keys.clone(), MAX_ARCHIVES)).snapshots().await
+    }
+
+    /// Deletes the backups that no rule keeps, and returns them. Read `lineage` after `contents`.
+    pub async fn prune(
+        &mut self,
+        store: &Arc<dyn Store>,
+        contents: &Contents,
+        lineage: &Lineage,
+        now: Timestamp,
+        rules: &Rules,
+    ) -> Result<Superfluous, StoreError> {
+        let mut cursors = self.cursors.clone();
+        let found = find_from(&**store, contents, lineage, now, rules, &mut cursors).await?;
+        delete(store, &found, lineage).await?;
+        // Only now: after a failure, the next run has to find the same deltas.
+        self.cursors = cursors;
+        Ok(found)
+    }
+}

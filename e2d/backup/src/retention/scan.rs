@@ -1,0 +1,50 @@
+//! Lists the part of a stream that can hold expired deltas.
+
+use crate::segment::{FOLDER, SegmentName, Stream};
+use crate::store::{Key, Prefix, Store, StoreError, next_page};
+use std::ops::RangeInclusive;
+
+/// The state of a stream once the deltas found so far are deleted.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Cursor {
+    /// No delta remains at or before this key.
+    after: Option<Key>,
+    /// No delta remains at all.
+    pub(super) is_empty: bool,
+}
+
+impl Cursor {
+    /// Returns the expired deltas past the cursor, and advances it up to the first delta that stays.
+    ///
+    /// The scan stops at a page written entirely within `recent`, because later deltas are newer still. Deltas
+    /// dated in the future don't stop it, so a wrong clock cannot block pruning for longer than that window.
+    pub(super) async fn scan(
+        &mut self,
+        store: &dyn Store,
+        stream: Stream,
+        recent: &RangeInclusive<i64>,
+        is_expired: impl Fn(&SegmentName) -> bool,
+    ) -> Result<Vec<SegmentName>, StoreError> {
+        let prefix = Prefix::known(stream.folder(FOLDER));
+        let (mut after, mut expired) = (self.after.clone(), Vec::new());
+        self.is_empty = true;
+        loop {
+            let page = next_page(store, &prefix, &mut after).await?;
+            let mut recent_count = 0;
+            for name in page.entries.iter().filter_map(|entry| SegmentName::parse(&entry.key)) {
+                if is_expired(&name) {
+                    expired.push(name);
+                    if self.is_empty {
+                        self.after = Some(name.key());
+                    }
+                } else {
+                    self.is_empty = false;
+                    recent_count += usize::from(recent.contains(&name.written_at));
+                }
+            }
+            if !page.more || recent_count == page.entries.len() {
+                return Ok(expired);
+            }
+        }
+    }
+}
