@@ -48,7 +48,8 @@ fn refused(error: ImdsError) -> IdentityError {
 impl Identity {
     /// Asks for it. Where there is no AWS this takes some seconds.
     pub async fn ask() -> Result<Self, IdentityError> {
-        let client = Client::builder().configure(&ProviderConfig::without_region().with_http_client(http())).build();
+        let client =
+            Client::builder().configure(&ProviderConfig::without_region().with_http_client(http::direct())).build();
         let document = client.get(DOCUMENT).await.map_err(refused)?;
         let identity: Self = serde_json::from_str(document.as_ref())?;
         let mut tags = BTreeMap::new();

@@ -18,7 +18,7 @@ pub struct Parameters {
 impl Parameters {
     /// Finds the region and the credentials. Nothing is asked of the vault yet.
     pub async fn connect(path: &str) -> Self {
-        let loader = aws_config::defaults(BehaviorVersion::latest()).http_client(http());
+        let loader = aws_config::defaults(BehaviorVersion::latest()).http_client(http::proxied());
         Self::of(&loader.load().await, path)
     }
 

@@ -1,6 +1,7 @@
 //! Finds the server and the credentials, as AWS's own tools do.
 
 use crate::Login;
+use crate::http::{self, variable};
 use aws_config::SdkConfig;
 use aws_config::environment::EnvironmentVariableRegionProvider;
 use aws_config::imds::region::ImdsRegionProvider;
@@ -10,13 +11,11 @@ use aws_config::provider_config::ProviderConfig;
 use aws_config::retry::RetryConfig;
 use aws_config::timeout::TimeoutConfig;
 use aws_config::web_identity_token::{StaticConfiguration, WebIdentityTokenCredentialsProvider};
-use aws_config::{BehaviorVersion, ConfigLoader, Region};
+use aws_config::{BehaviorVersion, Region};
 use aws_sdk_s3::config::{Credentials, SharedHttpClient};
-use aws_smithy_http_client::tls::Provider;
-use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
 use secrecy::ExposeSecret as _;
-use std::sync::{Arc, OnceLock};
-use std::time::Duration;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// How long a server may take to accept a connection.
@@ -28,13 +27,24 @@ const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 const LEAST_BYTES_PER_SECOND: u64 = 64 * 1024;
 /// Where a bucket is taken to be when nobody says. Servers that are not AWS's do not care.
 const REGION: Region = Region::from_static("us-east-1");
+/// The shortest time between a failed region lookup and the next.
+const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Where everything is, and who asks.
 pub(super) struct Site {
     pub(super) config: SdkConfig,
     /// Whether it is not AWS.
     pub(super) is_elsewhere: bool,
+    /// When the region lookup failed, if the region is only the default.
+    guessed_at: Option<Instant>,
 }
+
+struct Made<C> {
+    client: C,
+    guessed_at: Option<Instant>,
+}
+
+type Pending<C> = watch::Receiver<Option<Made<C>>>;
 
 type Build<C> = Arc<dyn Fn(&Site) -> C + Send + Sync>;
 
@@ -42,20 +52,21 @@ type Build<C> = Arc<dyn Fn(&Site) -> C + Send + Sync>;
 pub(super) struct Connection<C> {
     login: Login,
     build: Build<C>,
-    made: OnceLock<watch::Receiver<Option<C>>>,
+    made: Mutex<Option<Pending<C>>>,
 }
 
 impl<C: Clone + Send + Sync + 'static> Connection<C> {
     pub(super) fn new(login: Login, build: Build<C>) -> Self {
-        Self { login, build, made: OnceLock::new() }
+        Self { login, build, made: Mutex::new(None) }
     }
 
     /// The client. It is made in a task of its own, for whoever asks first may not have the patience: outside of AWS the search
     /// for a region takes seconds.
     pub(super) async fn client(&self) -> C {
-        let mut made = self.made.get_or_init(|| self.make()).clone();
+        let mut made =
+            self.made.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(|| self.make()).clone();
         if let Ok(client) = made.wait_for(Option::is_some).await
-            && let Some(client) = &*client
+            && let Some(Made { client, .. }) = &*client
         {
             return client.clone();
         }
@@ -63,36 +74,71 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
         std::future::pending().await
     }
 
-    fn make(&self) -> watch::Receiver<Option<C>> {
+    /// Makes the next request repeat a region lookup that failed. Call it when a request fails.
+    pub(super) fn forget_guessed_region(&self) {
+        self.made.lock().unwrap_or_else(PoisonError::into_inner).take_if(|made| {
+            let guessed_at = made.borrow().as_ref().and_then(|made| made.guessed_at);
+            guessed_at.is_some_and(|at| at.elapsed() >= LOOKUP_INTERVAL)
+        });
+    }
+
+    fn make(&self) -> Pending<C> {
         let (done, made) = watch::channel(None);
         let (login, build) = (self.login.clone(), self.build.clone());
-        tokio::spawn(async move { done.send_replace(Some(build(&connect(login).await))) });
+        tokio::spawn(async move {
+            let site = connect(&login).await;
+            done.send_replace(Some(Made { client: build(&site), guessed_at: site.guessed_at }));
+        });
         made
     }
 }
 
-async fn connect(login: Login) -> Site {
-    let tls = Provider::Rustls(CryptoMode::AwsLc);
-    let http = aws_smithy_http_client::Builder::new().tls_provider(tls).build_https();
+async fn connect(login: &Login) -> Site {
     // AWS's own host names hold the name of the bucket, and its machines know their region. Nobody else's do.
     let is_elsewhere = login.endpoint.is_some()
-        || ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].into_iter().any(|name| set(name).is_some());
-    let region = RegionProviderChain::first_try(EnvironmentVariableRegionProvider::new())
+        || ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].into_iter().any(|name| variable(name).is_some());
+    let mut lookup = RegionProviderChain::first_try(EnvironmentVariableRegionProvider::new())
         .or_else(ProfileFileRegionProvider::new());
-    let region = if is_elsewhere {
-        region
-    } else {
-        let known = ProviderConfig::without_region().with_http_client(http.clone());
-        region.or_else(ImdsRegionProvider::builder().configure(&known).build())
-    };
-    let loader =
-        aws_config::defaults(BehaviorVersion::latest()).http_client(http.clone()).region(region.or_else(REGION));
-    let loader = match &login.endpoint {
-        Some(url) => loader.endpoint_url(url),
-        None => loader,
-    };
-    let loader = loader.retry_config(RetryConfig::disabled()).timeout_config(patience(ANSWER_WITHIN));
-    Site { config: with_login(loader, login, http).await.load().await, is_elsewhere }
+    if !is_elsewhere {
+        let known = ProviderConfig::without_region().with_http_client(http::direct());
+        lookup = lookup.or_else(ImdsRegionProvider::builder().configure(&known).build());
+    }
+    let region = lookup.region().await;
+    let guessed_at = (region.is_none() && !is_elsewhere).then(Instant::now);
+    let config = sdk_config(login, region.unwrap_or(REGION).as_ref()).await;
+    // See `crate::retry`. The credential providers keep their retries.
+    Site { config: config.into_builder().retry_config(RetryConfig::disabled()).build(), is_elsewhere, guessed_at }
+}
+
+/// Returns an HTTP client that never uses a proxy, for IMDS.
+#[must_use]
+pub fn direct_http_client() -> SharedHttpClient {
+    http::direct()
+}
+
+/// Builds the SDK configuration for a region, without sending a request.
+///
+/// It has e2d's TLS stack and timeouts and the SDK's standard retries, and honours `HTTPS_PROXY`, `NO_PROXY` and
+/// the SDK's endpoint and credential variables.
+pub async fn sdk_config(login: &Login, region: &str) -> SdkConfig {
+    let (http, region) = (http::proxied(), Region::new(region.to_owned()));
+    let mut loader = aws_config::defaults(BehaviorVersion::latest())
+        .http_client(http.clone())
+        .region(region.clone())
+        .timeout_config(patience(ANSWER_WITHIN));
+    if let Some(url) = &login.endpoint {
+        loader = loader.endpoint_url(url);
+    }
+    if let Some((id, secret)) = &login.key {
+        loader = loader.credentials_provider(Credentials::new(id, secret.expose_secret(), None, None, "configuration"));
+    } else if let Some(role) = web_identity(login) {
+        // `with_default_region` would build an IMDS client before an HTTP client is set, which panics.
+        let known = ProviderConfig::without_region().with_http_client(http).with_region(Some(region));
+        let known = known.with_timeout_config(patience(ANSWER_WITHIN));
+        let provider = WebIdentityTokenCredentialsProvider::builder().configure(&known).static_configuration(role);
+        loader = loader.credentials_provider(provider.build());
+    }
+    Box::pin(loader.load()).await
 }
 
 /// How long an attempt may take while so much is sent, by it and by others at the same time.
@@ -105,18 +151,11 @@ pub(super) fn patience(answered_within: Duration) -> TimeoutConfig {
     TimeoutConfig::builder().connect_timeout(CONNECT_WITHIN).read_timeout(answered_within).build()
 }
 
-async fn with_login(loader: ConfigLoader, login: Login, http: SharedHttpClient) -> ConfigLoader {
-    if let Some((id, secret)) = login.key {
-        return loader.credentials_provider(Credentials::new(id, secret.expose_secret(), None, None, "configuration"));
-    }
-    let role = (login.session, set("AWS_WEB_IDENTITY_TOKEN_FILE"), set("AWS_ROLE_ARN"));
-    let (Some(session_name), Some(file), Some(role_arn)) = role else { return loader };
-    let known = ProviderConfig::with_default_region().await.with_http_client(http);
-    let role = StaticConfiguration { web_identity_token_file: file.into(), role_arn, session_name };
-    let session = WebIdentityTokenCredentialsProvider::builder().configure(&known).static_configuration(role);
-    loader.credentials_provider(session.build())
-}
-
-fn set(variable: &str) -> Option<String> {
-    std::env::var(variable).ok().filter(|value| !value.is_empty())
+/// The web identity from the environment, if the login overrides its session name.
+fn web_identity(login: &Login) -> Option<StaticConfiguration> {
+    Some(StaticConfiguration {
+        web_identity_token_file: variable("AWS_WEB_IDENTITY_TOKEN_FILE")?.into(),
+        role_arn: variable("AWS_ROLE_ARN")?,
+        session_name: login.session.clone()?,
+    })
 }

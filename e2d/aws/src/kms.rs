@@ -2,6 +2,7 @@
 
 use crate::Login;
 use crate::connect::{Connection, Site};
+use crate::retry::{is_transient, retry};
 use aws_sdk_kms::Client;
 use aws_sdk_kms::config::{Builder, Region};
 use aws_sdk_kms::error::{ProvideErrorMetadata, SdkError};
@@ -25,8 +26,7 @@ const MOST_CHARACTERS: usize = 200;
 #[error("not the ARN of a key, which is arn:aws:kms:REGION:ACCOUNT:key/ID")]
 pub struct InvalidArn;
 
-/// The ARN of a key, or of an alias for one. An alias must not be moved to another key, for that cannot unwrap what the former
-/// has wrapped.
+/// The ARN of a key, or of an alias for one. After an alias moves, older backups need the ARN of the previous key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KmsArn {
     arn: String,
@@ -83,13 +83,26 @@ impl KmsKey {
         let build = move |site: &Site| Client::from_conf(Builder::from(&site.config).region(region.clone()).build());
         Self { arn, connection: Connection::new(login, Arc::new(build)) }
     }
-}
 
-/// What KMS says of a wrapped key that is not its own is an answer; all else is none.
-fn sort<E: ProvideErrorMetadata + Error + Send + Sync + 'static>(error: SdkError<E>) -> MasterKeyError {
-    match error.code() {
-        Some("InvalidCiphertextException" | "IncorrectKeyException") => MasterKeyError::Unfit,
-        _ => MasterKeyError::Unreachable(error.into()),
+    /// Classifies the failure of a request that needs the IAM action `action`.
+    fn classify<E>(&self, action: &str, error: SdkError<E>) -> MasterKeyError
+    where
+        E: ProvideErrorMetadata + Error + Send + Sync + 'static,
+    {
+        let code = error.code().unwrap_or_default();
+        let fix = match code {
+            "InvalidCiphertextException" | "IncorrectKeyException" => return MasterKeyError::Unfit,
+            "AccessDeniedException" => &format!("allow {action} in the IAM policy and the key policy"),
+            "DisabledException" => "enable the key with `aws kms enable-key`",
+            "KMSInvalidStateException" => "check with `aws kms describe-key` whether the key is pending deletion",
+            "NotFoundException" => "check the ARN",
+            "InvalidKeyUsageException" => "use a symmetric encryption key",
+            _ => {
+                self.connection.forget_guessed_region();
+                return MasterKeyError::Unreachable(error.into());
+            }
+        };
+        MasterKeyError::Refused(format!("{action} on {} failed with {code}; {fix}", self.arn))
     }
 }
 
@@ -98,12 +111,25 @@ impl MasterKey for KmsKey {
         self.arn.to_string()
     }
 
+    /// An alias can point to any key of its account and region. Decryption always names the configured key, never one
+    /// read from the store, so write access to the bucket is not enough to forge a backup.
+    fn may_be(&self, id: &str) -> bool {
+        self.arn.arn.rsplit_once(':').zip(id.rsplit_once(':')).is_some_and(
+            |((account, key), (other_account, other))| {
+                account == other_account && (key == other || key.starts_with("alias/") || other.starts_with("alias/"))
+            },
+        )
+    }
+
     fn wrap<'a>(&'a self, key: &'a Secret) -> BoxFuture<'a, Result<Wrapped, MasterKeyError>> {
         Box::pin(async {
             let request = self.connection.client().await.encrypt().key_id(&self.arn.arn);
             let request = request.encryption_context(CONTEXT.0, CONTEXT.1).plaintext(Blob::new(key.as_slice()));
-            let bytes = request.send().await.map_err(sort)?.ciphertext_blob.ok_or(MasterKeyError::Unfit)?.into_inner();
-            Ok(Wrapped { wrapping: WRAPPING.to_owned(), bytes })
+            let response = retry(is_transient, || request.clone().send()).await;
+            let response = response.map_err(|error| self.classify("kms:Encrypt", error))?;
+            let bytes = response.ciphertext_blob.ok_or(MasterKeyError::Unfit)?.into_inner();
+            let resolved_key_id = response.key_id.filter(|id| *id != self.arn.arn && self.may_be(id));
+            Ok(Wrapped { wrapping: WRAPPING.to_owned(), bytes, resolved_key_id })
         })
     }
 
@@ -114,7 +140,9 @@ impl MasterKey for KmsKey {
             }
             let request = self.connection.client().await.decrypt().key_id(&self.arn.arn);
             let request = request.encryption_context(CONTEXT.0, CONTEXT.1).ciphertext_blob(Blob::new(wrapped));
-            let key = Zeroizing::new(request.send().await.map_err(sort)?.plaintext.unwrap_or_default().into_inner());
+            let response = retry(is_transient, || request.clone().send()).await;
+            let response = response.map_err(|error| self.classify("kms:Decrypt", error))?;
+            let key = Zeroizing::new(response.plaintext.unwrap_or_default().into_inner());
             key.as_slice().try_into().map(Zeroizing::new).map_err(|_| MasterKeyError::Unfit)
         })
     }

@@ -4,32 +4,38 @@
 //! `If-None-Match` and `If-Match` decide a race ([conditional writes]). Not every server keeps the second half, and one that
 //! does not would let two clusters be made of one: so the first write of a process tries it out, see [`conditions`].
 //!
-//! Single requests are not repeated here, for the callers do that; parts of a large upload are. A bucket that does not exist is
+//! Idempotent requests are retried here; conditional writes are left to the callers. A bucket that does not exist is
 //! an error and never an empty store (S2).
 //!
 //! [conditional writes]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-requests.html
 
 mod answer;
+mod batch;
 mod bucket;
 mod conditions;
+mod diagnose;
 mod lifecycle;
+mod request;
+mod sse;
 mod upload;
 
 pub use bucket::{Bucket, InvalidBucket};
+pub use sse::{InvalidSse, Sse};
 
 use crate::Login;
 use crate::connect::{Connection, Site, answered_within, patience};
-use answer::{is_missing, to_read, to_write};
+use crate::retry::retry;
+use answer::{DELETE, GET, LIST, PUT, REPLACE, is_missing, to_read, to_write};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Builder, Config, ResponseChecksumValidation};
 use aws_sdk_s3::error::ProvideErrorMetadata as _;
 use aws_sdk_s3::primitives::ByteStream;
 use e2d_backup::store::{
-    BoxFuture, Condition, Download, Entry, Key, LIST_LIMIT, Object, Page, Prefix, Span, Stamp, Store, StoreError,
-    Version,
+    BoxFuture, Condition, Disposition, Download, Entry, Key, LIST_LIMIT, Object, Page, Prefix, RuleMode, RuleReport,
+    Span, Stamp, Store, StoreError, Version,
 };
 use std::fmt;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::OnceCell;
@@ -41,6 +47,9 @@ const BEYOND_ANY_BYTES: u64 = 1 << 50;
 pub struct S3Store {
     bucket: Bucket,
     connection: Connection<Client>,
+    /// The client for the bucket's region, once S3 has redirected a request.
+    redirected: Mutex<Option<Client>>,
+    sse: Option<Sse>,
     /// Whether the server was seen to keep conditions.
     is_sound: OnceCell<()>,
 }
@@ -59,7 +68,14 @@ impl S3Store {
     pub fn new(bucket: Bucket, login: Login) -> Self {
         let build =
             |site: &Site| Client::from_conf(Builder::from(&site.config).force_path_style(site.is_elsewhere).build());
-        Self { connection: Connection::new(login, Arc::new(build)), bucket, is_sound: OnceCell::new() }
+        let connection = Connection::new(login, Arc::new(build));
+        Self { bucket, connection, redirected: Mutex::new(None), sse: None, is_sound: OnceCell::new() }
+    }
+
+    /// Requests server-side encryption on every upload. With `None`, the bucket's default applies.
+    #[must_use]
+    pub fn with_sse(self, sse: Option<Sse>) -> Self {
+        Self { sse, ..self }
     }
 
     /// Names an object in messages.
@@ -72,8 +88,30 @@ impl S3Store {
         format!("{}{key}", self.bucket.prefix)
     }
 
-    async fn client(&self) -> Client {
-        self.connection.client().await
+    /// Reads a small object, body included, without retries.
+    async fn get_once(&self, key: &str, limit_bytes: usize) -> Result<Option<Object>, StoreError> {
+        let url = || self.url(key);
+        let get = |s3: Client| s3.get_object().bucket(&self.bucket.name).key(self.full(key)).send();
+        let found = match self.send_once(get).await {
+            Ok(found) => found,
+            Err(error) if is_missing(&error) => return Ok(None),
+            Err(error) => return Err(to_read(GET, url(), error)),
+        };
+        let size_bytes = found.content_length.unwrap_or_default().unsigned_abs();
+        let too_large =
+            |size_bytes| StoreError::TooLarge { object: url(), size_bytes, limit_bytes: limit_bytes as u64 };
+        if size_bytes > limit_bytes as u64 {
+            return Err(too_large(size_bytes));
+        }
+        let version = found.e_tag.map(Version).ok_or_else(|| unversioned(url()))?;
+        let mut bytes = Vec::new();
+        let mut body = found.body.into_async_read().take(limit_bytes as u64 + 1);
+        let read = body.read_to_end(&mut bytes).await;
+        read.map_err(|source| StoreError::Unreachable { object: url(), source: source.into() })?;
+        if bytes.len() > limit_bytes {
+            return Err(too_large(bytes.len() as u64));
+        }
+        Ok(Some(Object { bytes, version }))
     }
 
     /// Tries out once whether the server keeps conditions, before anything rests on them.
@@ -84,33 +122,38 @@ impl S3Store {
     /// Writes a small object without asking whether the condition will be kept.
     async fn put_at_once(&self, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
         let url = || self.url(key);
-        let put = self.client().await.put_object().bucket(&self.bucket.name).key(self.full(key));
-        let put = match condition {
-            Condition::Absent => put.if_none_match("*"),
-            Condition::Matches(version) => put.if_match(&version.0),
+        let put = |s3: Client| {
+            let put = s3.put_object().bucket(&self.bucket.name).key(self.full(key));
+            let put = match self.sse.clone() {
+                Some(Sse { algorithm, key }) => put.server_side_encryption(algorithm).set_ssekms_key_id(key),
+                None => put,
+            };
+            let put = match condition {
+                Condition::Absent => put.if_none_match("*"),
+                Condition::Matches(version) => put.if_match(&version.0),
+            };
+            let patience = Config::builder().timeout_config(patience(answered_within(bytes.len() as u64)));
+            put.body(ByteStream::from(bytes.to_vec())).customize().config_override(patience).send()
         };
-        let patience = Config::builder().timeout_config(patience(answered_within(bytes.len() as u64)));
-        let put = put.body(ByteStream::from(bytes.to_vec())).customize().config_override(patience).send().await;
-        let put = put.map_err(|error| to_write(url(), error))?;
+        let action = if *condition == Condition::Absent { PUT } else { REPLACE };
+        let put = self.send_once(put).await.map_err(|error| to_write(action, url(), error))?;
         put.e_tag.map(Version).ok_or_else(|| unversioned(url()))
     }
 
     async fn delete_at_once(&self, key: &str) -> Result<(), StoreError> {
-        let delete = self.client().await.delete_object().bucket(&self.bucket.name).key(self.full(key));
-        match delete.send().await {
-            Err(error) if !is_missing(&error) => Err(to_write(self.url(key), error)),
+        match self.send(|s3| s3.delete_object().bucket(&self.bucket.name).key(self.full(key)).send()).await {
+            Err(error) if !is_missing(&error) => Err(to_write(DELETE, self.url(key), error)),
             _ => Ok(()),
         }
     }
 
     /// The size of an object that is there.
     async fn size_bytes(&self, key: &Key) -> Result<Option<u64>, StoreError> {
-        let head = self.client().await.head_object().bucket(&self.bucket.name).key(self.full(key.as_str()));
-        match head.send().await {
+        match self.send(|s3| s3.head_object().bucket(&self.bucket.name).key(self.full(key.as_str())).send()).await {
             Ok(head) => Ok(Some(head.content_length.unwrap_or_default().unsigned_abs())),
             // This is asked only where the bucket has answered a moment ago.
             Err(error) if error.raw_response().is_some_and(|raw| raw.status().as_u16() == 404) => Ok(None),
-            Err(error) => Err(to_read(self.url(key.as_str()), error)),
+            Err(error) => Err(to_read(GET, self.url(key.as_str()), error)),
         }
     }
 }
@@ -130,30 +173,8 @@ impl Store for S3Store {
     }
 
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
-        Box::pin(async move {
-            let url = || self.url(key.as_str());
-            let get = self.client().await.get_object().bucket(&self.bucket.name).key(self.full(key.as_str()));
-            let found = match get.send().await {
-                Ok(found) => found,
-                Err(error) if is_missing(&error) => return Ok(None),
-                Err(error) => return Err(to_read(url(), error)),
-            };
-            let size_bytes = found.content_length.unwrap_or_default().unsigned_abs();
-            let too_large =
-                |size_bytes| StoreError::TooLarge { object: url(), size_bytes, limit_bytes: limit_bytes as u64 };
-            if size_bytes > limit_bytes as u64 {
-                return Err(too_large(size_bytes));
-            }
-            let version = found.e_tag.map(Version).ok_or_else(|| unversioned(url()))?;
-            let mut bytes = Vec::new();
-            let mut body = found.body.into_async_read().take(limit_bytes as u64 + 1);
-            let read = body.read_to_end(&mut bytes).await;
-            read.map_err(|source| StoreError::Unreachable { object: url(), source: source.into() })?;
-            if bytes.len() > limit_bytes {
-                return Err(too_large(bytes.len() as u64));
-            }
-            Ok(Some(Object { bytes, version }))
-        })
+        let is_transient = |error: &StoreError| error.disposition() == Disposition::Retry;
+        Box::pin(retry(is_transient, move || self.get_once(key.as_str(), limit_bytes)))
     }
 
     fn put<'a>(
@@ -179,10 +200,12 @@ impl Store for S3Store {
             let mut goes_on_by: Option<String> = None;
             let most = i32::try_from(limit.min(LIST_LIMIT)).unwrap_or(i32::MAX);
             loop {
-                let list = self.client().await.list_objects_v2().bucket(&self.bucket.name);
-                let list = list.prefix(self.full(prefix.as_str())).set_start_after(after.clone());
-                let listed = list.set_continuation_token(goes_on_by.clone()).max_keys(most).send().await;
-                let listed = listed.map_err(|error| to_read(self.url(prefix.as_str()), error))?;
+                let list = |s3: Client| {
+                    let list = s3.list_objects_v2().bucket(&self.bucket.name);
+                    let list = list.prefix(self.full(prefix.as_str())).set_start_after(after.clone());
+                    list.set_continuation_token(goes_on_by.clone()).max_keys(most).send()
+                };
+                let listed = self.send(list).await.map_err(|error| to_read(LIST, self.url(prefix.as_str()), error))?;
                 let entry = |object: &aws_sdk_s3::types::Object| {
                     let key = object.key.as_ref()?.strip_prefix(&self.bucket.prefix)?;
                     let size_bytes = object.size.unwrap_or_default().unsigned_abs();
@@ -223,18 +246,22 @@ impl Store for S3Store {
             let length = span.length_bytes.unwrap_or(BEYOND_ANY_BYTES);
             // No range is empty: of one byte nothing is read.
             let last = first.saturating_add(length.max(1) - 1);
-            let get = self.client().await.get_object().bucket(&self.bucket.name).key(self.full(key.as_str()));
-            let get = if span == Span::ALL { get } else { get.range(format!("bytes={first}-{last}")) };
-            // What is read like this bears digests of ours. The SDK can check nothing that was sent in parts, and would log that each time.
-            let unchecked = Config::builder().response_checksum_validation(ResponseChecksumValidation::WhenRequired);
-            let found = match get.customize().config_override(unchecked).send().await {
+            let get = |s3: Client| {
+                let get = s3.get_object().bucket(&self.bucket.name).key(self.full(key.as_str()));
+                let get = if span == Span::ALL { get } else { get.range(format!("bytes={first}-{last}")) };
+                // What is read like this bears digests of ours. The SDK can check nothing that was sent in parts, and would log that each time.
+                let unchecked =
+                    Config::builder().response_checksum_validation(ResponseChecksumValidation::WhenRequired);
+                get.customize().config_override(unchecked).send()
+            };
+            let found = match self.send(get).await {
                 Ok(found) => found,
                 Err(error) if is_missing(&error) => return Ok(None),
                 Err(error) if error.code() == Some("InvalidRange") => {
                     let size = self.size_bytes(key).await?;
                     return Ok(size.map(|size_bytes| Download { size_bytes, body: Box::new(tokio::io::empty()) }));
                 }
-                Err(error) => return Err(to_read(self.url(key.as_str()), error)),
+                Err(error) => return Err(to_read(GET, self.url(key.as_str()), error)),
             };
             let sent = found.content_length.unwrap_or_default().unsigned_abs();
             let size_bytes = found.content_range.as_deref().and_then(total_bytes).unwrap_or(sent);
@@ -246,7 +273,11 @@ impl Store for S3Store {
         Box::pin(self.delete_at_once(key.as_str()))
     }
 
-    fn tidy(&self) -> BoxFuture<'_, Result<Vec<String>, StoreError>> {
-        Box::pin(lifecycle::tidy(self))
+    fn delete_batch<'a>(&'a self, keys: &'a [Key]) -> BoxFuture<'a, Result<bool, StoreError>> {
+        Box::pin(batch::delete(self, keys))
+    }
+
+    fn lifecycle_rules(&self, mode: RuleMode) -> BoxFuture<'_, RuleReport> {
+        Box::pin(lifecycle::check(self, mode))
     }
 }

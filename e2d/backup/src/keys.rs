@@ -12,7 +12,7 @@ pub use file::FileKey;
 pub use passphrase::Passphrase;
 
 use crate::archive::{Archive, ArchiveName, MAX_MANIFEST_BYTES, Manifest, Part, WrappedKey};
-use crate::store::{BoxFuture, Condition, Disposition, Key, Store, StoreError, Version};
+use crate::store::{BoxFuture, Condition, Disposition, Key, Store, StoreError, Version, put_once};
 use aws_lc_rs::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, KeyType, Salt};
 use aws_lc_rs::key_wrap::{AES_256, AesKek, KeyWrap as _};
@@ -35,6 +35,11 @@ pub trait MasterKey: Send + Sync + fmt::Debug {
     /// Names the key in stores and messages: no secret, and at most 200 printable characters.
     fn id(&self) -> String;
 
+    /// Whether `id` may name this key. With aliases, only an attempt to unwrap tells for certain.
+    fn may_be(&self, id: &str) -> bool {
+        self.id() == id
+    }
+
     /// Wraps a data key.
     fn wrap<'a>(&'a self, key: &'a Secret) -> BoxFuture<'a, Result<Wrapped, MasterKeyError>>;
 
@@ -49,6 +54,8 @@ pub struct Wrapped {
     pub wrapping: String,
     /// The wrapped key.
     pub bytes: Vec<u8>,
+    /// The key that wrapped it, if [`MasterKey::id`] is an alias.
+    pub resolved_key_id: Option<String>,
 }
 
 /// Why a master key did not wrap or unwrap.
@@ -60,6 +67,9 @@ pub enum MasterKeyError {
     /// It is another key, or the wrapped one was changed.
     #[error("the master key does not fit")]
     Unfit,
+    /// The key is disabled or deleted, or access to it is denied. Operator action is required.
+    #[error("the master key cannot be used: {0}")]
+    Refused(String),
 }
 
 /// Where a data key lies in the store.
@@ -182,9 +192,9 @@ impl Keys {
         self.masters.first().map(|master| master.id())
     }
 
-    /// Whether a key has this id.
+    /// Whether one of the keys may have this id.
     pub(crate) fn has(&self, id: &str) -> bool {
-        self.masters.iter().any(|key| key.id() == id)
+        self.masters.iter().any(|key| key.may_be(id))
     }
 
     /// Makes a data key and stores it wrapped; `None` where backups are not encrypted.
@@ -193,8 +203,8 @@ impl Keys {
         let failed = |source| KeyError::Master { place: place.clone(), master: master.id(), source };
         let key = DataKey::random().map_err(failed)?;
         let bytes = wrap_under(&**master, &place, &key).await?;
-        match store.put(&place.object, &bytes, Condition::Absent).await {
-            Ok(_) => Ok(Some(key)),
+        match put_once(store, &place.object, &bytes).await {
+            Ok(()) => Ok(Some(key)),
             Err(source) => Err(KeyError::Store { place, source }),
         }
     }
@@ -254,15 +264,25 @@ impl Keys {
         let found = found.ok_or_else(|| KeyError::Missing { place: place.clone() })?;
         let wrapped = WrappedKey::decode(&found.bytes).ok_or_else(malformed)?;
         let (bytes, id) = (wrapped.bytes().ok_or_else(malformed)?, id.unwrap_or(wrapped.data_key_id));
-        let unfit = |source| KeyError::Master { place: place.clone(), master: wrapped.master_key_id.clone(), source };
-        let mut why = KeyError::Unknown { place: place.clone(), master: wrapped.master_key_id.clone() };
+        let name = wrapped.master();
+        let mut why = KeyError::Unknown { place: place.clone(), master: name.to_owned() };
         // Two passphrases have one name.
-        let fitting = self.masters.iter().enumerate().filter(|(_, master)| master.id() == wrapped.master_key_id);
-        for (at, master) in fitting {
-            match master.unwrap(&wrapped.wrapping, &bytes).await.map(DataKey::from) {
+        for (at, master) in self.masters.iter().enumerate() {
+            if !master.may_be(name) {
+                continue;
+            }
+            let source = match master.unwrap(&wrapped.wrapping, &bytes).await.map(DataKey::from) {
                 Ok(key) if key.id() == id => return Ok((key, found.version, at)),
-                Ok(_) => why = unfit(MasterKeyError::Unfit),
-                Err(source) => why = unfit(source),
+                Ok(_) => MasterKeyError::Unfit,
+                Err(source) => source,
+            };
+            // A key that could not be tried may be the right one, so a mismatch must not hide its error.
+            let is_more_relevant = match source {
+                MasterKeyError::Unfit => master.id() == name && matches!(why, KeyError::Unknown { .. }),
+                MasterKeyError::Refused(_) | MasterKeyError::Unreachable(_) => why.disposition() != Disposition::Retry,
+            };
+            if is_more_relevant {
+                why = KeyError::Master { place: place.clone(), master: name.to_owned(), source };
             }
         }
         Err(why)

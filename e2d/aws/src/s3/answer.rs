@@ -4,10 +4,18 @@
 //!
 //! [error responses]: https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 
+use crate::retry::{is_transient, status, was_never_sent};
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
 use e2d_backup::store::StoreError;
 use std::error::Error;
 use std::fmt;
+
+// The IAM actions that requests need. Without `s3:ListBucket`, S3 answers 403 for a missing object.
+pub(super) const GET: &str = "s3:GetObject and s3:ListBucket";
+pub(super) const PUT: &str = "s3:PutObject";
+pub(super) const REPLACE: &str = "s3:PutObject and s3:GetObject";
+pub(super) const LIST: &str = "s3:ListBucket";
+pub(super) const DELETE: &str = "s3:DeleteObject";
 
 /// What the server said, for people.
 #[derive(Debug)]
@@ -35,22 +43,23 @@ pub(super) fn is_missing<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
 }
 
 /// A read failed: nothing was learned.
-pub(super) fn to_read<E>(object: String, error: SdkError<E>) -> StoreError
+pub(super) fn to_read<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
 {
-    sort(object, error, |object, source| StoreError::Unreachable { object, source })
+    sort(action, object, error, |object, source| StoreError::Unreachable { object, source })
 }
 
 /// A write failed: what was not answered for good may have taken place, or may still do so.
-pub(super) fn to_write<E>(object: String, error: SdkError<E>) -> StoreError
+pub(super) fn to_write<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
 {
-    sort(object, error, |object, source| StoreError::Ambiguous { object, source })
+    sort(action, object, error, |object, source| StoreError::Ambiguous { object, source })
 }
 
 fn sort<E>(
+    action: &str,
     object: String,
     error: SdkError<E>,
     unknown: impl FnOnce(String, Box<dyn Error + Send + Sync>) -> StoreError,
@@ -58,15 +67,19 @@ fn sort<E>(
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
 {
-    let Some(status) = error.raw_response().map(|raw| raw.status().as_u16()) else {
-        let never_left = matches!(error, SdkError::ConstructionFailure(_)) || lacks_credentials(&error);
+    let Some(status) = status(&error) else {
+        let never_left = was_never_sent(&error);
         let source = error.into();
         return if never_left { StoreError::Denied { object, source } } else { unknown(object, source) };
     };
     let said = |text: Option<&str>| text.unwrap_or_default().chars().take(300).collect::<String>();
     let answer = Answer { status, code: said(error.code()), message: said(error.message()) };
     let code = answer.code.clone();
-    let source = answer.into();
+    let source = match (status, code.as_str()) {
+        (403, "AccessDenied" | "") => format!("the request needs {action}; {answer}").into(),
+        (200..300, "") => format!("{answer}, but the response body was incomplete or invalid").into(),
+        _ => answer.into(),
+    };
     match (status, code.as_str()) {
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
         (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") => StoreError::Denied { object, source },
@@ -75,12 +88,7 @@ where
         // Where an object is made of parts, a failure may come behind a status that promised none.
         (408 | 409 | 429 | 500.., _)
         | (_, "RequestTimeout" | "NoSuchUpload" | "InternalError" | "ServiceUnavailable") => unknown(object, source),
+        _ if is_transient(&error) => unknown(object, source),
         _ => StoreError::Malformed { object, source },
     }
-}
-
-/// Whether nothing was sent because this process has no credentials.
-fn lacks_credentials(error: &(dyn Error + 'static)) -> bool {
-    let mut causes = std::iter::successors(Some(error), |&error| error.source());
-    causes.any(|cause| cause.to_string().contains("credentials"))
 }

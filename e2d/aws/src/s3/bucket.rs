@@ -19,6 +19,9 @@ pub enum InvalidBucket {
     /// The place in the bucket cannot be a folder's.
     #[error("what follows the bucket is a folder: names between single slashes, 400 bytes at most")]
     Prefix,
+    /// The name is that of a directory bucket, or of an access point for one.
+    #[error("directory buckets (S3 Express One Zone) do not list keys in order; use a general purpose bucket")]
+    Directory,
 }
 
 impl Bucket {
@@ -35,6 +38,9 @@ impl Bucket {
         if !(3..=63).contains(&name.len()) || !name.bytes().all(is_plain) || name.starts_with(['.', '-']) {
             return Err(InvalidBucket::Name);
         }
+        if name.ends_with("--x-s3") || name.ends_with("--xa-s3") {
+            return Err(InvalidBucket::Directory);
+        }
         let is_name = |part: &str| !matches!(part, "" | "." | "..") && !part.chars().any(char::is_control);
         let prefix = match folder.strip_suffix('/').unwrap_or(folder) {
             _ if folder.is_empty() => String::new(),
@@ -46,6 +52,12 @@ impl Bucket {
 }
 
 impl Bucket {
+    /// The name of the bucket.
+    #[must_use]
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
     /// What the keys of all objects in it begin with: empty, or a folder with its slash.
     #[must_use]
     pub fn prefix(&self) -> &str {
@@ -63,6 +75,14 @@ impl fmt::Display for Bucket {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn directory_buckets_are_refused() {
+        for text in ["backups--usw2-az1--x-s3", "backups--usw2-az1--xa-s3/prod"] {
+            assert_eq!(Bucket::new(text).unwrap_err(), InvalidBucket::Directory, "{text}");
+        }
+        assert!(Bucket::new("backups/prod--x-s3").is_ok());
+    }
 
     #[test]
     fn the_last_slash_may_be_left_out() {

@@ -5,28 +5,31 @@
 //! its own. That a server which keeps them one at a time also keeps them in a race cannot be found out like that.
 
 use super::S3Store;
+use crate::retry::retry;
 use e2d_backup::store::{Condition, StoreError, Version};
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 /// How these objects are called. A name that begins with a dot is no key, so that no list of the store shows it.
 const NAME: &str = ".probe";
+/// More than a probe object ever holds.
+const MAX_BYTES: usize = 16;
 /// The version of no object.
 const STRANGE: &str = "\"00000000000000000000000000000000\"";
 
 /// Writes an object that nobody reads: twice as the server has to let it, and twice as it must not.
 pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
-    let key = format!("{NAME}-{}", unique());
-    let first = store.put_at_once(&key, b"first", &Condition::Absent).await?;
+    let key = probe_key();
+    let first = put(store, &key, b"first", &Condition::Absent).await?;
     let mut kept = true;
     for condition in [Condition::Absent, Condition::Matches(Version(STRANGE.to_owned()))] {
-        match store.put_at_once(&key, b"never", &condition).await {
+        match retry(is_transient, || store.put_at_once(&key, b"never", &condition)).await {
             Err(StoreError::Conflict { .. }) => {}
             Ok(_) => kept = false,
             Err(error) => return Err(error),
         }
     }
-    let replaced = store.put_at_once(&key, b"second", &Condition::Matches(first)).await;
+    let replaced = put(store, &key, b"second", &Condition::Matches(first)).await;
     // Should this fail, or nobody wait for it, six bytes are left that nobody reads.
     let _ = store.delete_at_once(&key).await;
     if kept {
@@ -37,6 +40,26 @@ pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
     let why = "the server ignores the conditions of writes (If-None-Match, If-Match), without which two clusters can be made \
                of one: use a server that keeps them";
     Err(StoreError::Malformed { object: store.url(""), source: why.into() })
+}
+
+/// Writes the probe object, with retries. It has no other writer, so a conflict may mean that an earlier attempt succeeded.
+async fn put(store: &S3Store, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
+    match retry(is_transient, || store.put_at_once(key, bytes, condition)).await {
+        Err(conflict @ StoreError::Conflict { .. }) => {
+            let found = retry(is_transient, || store.get_once(key, MAX_BYTES)).await?;
+            found.filter(|found| found.bytes == bytes).map(|found| found.version).ok_or(conflict)
+        }
+        outcome => outcome,
+    }
+}
+
+fn is_transient(error: &StoreError) -> bool {
+    matches!(error, StoreError::Ambiguous { .. } | StoreError::Unreachable { .. })
+}
+
+/// A new key that no listing of the store shows.
+pub(super) fn probe_key() -> String {
+    format!("{NAME}-{}", unique())
 }
 
 /// What no other process makes at the same time, and this one never again.

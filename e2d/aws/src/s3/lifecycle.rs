@@ -1,95 +1,186 @@
-//! What the bucket deletes by itself.
+//! Checks and updates the bucket's lifecycle rules.
 //!
-//! Our rules clear away what no list shows: parts of uploads that were broken off, and, in a bucket with versions, what was deleted or replaced, and the marks
-//! that this leaves, which every list has to pass. They
-//! delete nothing that is there: a cluster may be paused for longer than any age (S14), so that only e2d itself deletes backups. The rules of others stay as
-//! they are, but for the one that the program before e2d made for this very folder: it deletes the lineage and the last backup.
+//! A cluster can stay paused for longer than any expiry period (S14), so only e2d may delete backups. Go e2d's
+//! expiry rule for this prefix is removed. Any other rule that endangers backups is reported and left alone.
+
+mod merge;
 
 use super::S3Store;
 use super::answer::{to_read, to_write};
-use aws_sdk_s3::error::{BuildError, ProvideErrorMetadata as _};
-use aws_sdk_s3::types::{
-    AbortIncompleteMultipartUpload, BucketLifecycleConfiguration, ExpirationStatus, LifecycleExpiration, LifecycleRule,
-    LifecycleRuleFilter, NoncurrentVersionExpiration,
-};
-use e2d_backup::store::StoreError;
+use crate::retry::{retry, status};
+use aws_sdk_s3::Client;
+use aws_sdk_s3::error::ProvideErrorMetadata as _;
+use aws_sdk_s3::operation::get_bucket_lifecycle_configuration::GetBucketLifecycleConfigurationOutput as Configuration;
+use aws_sdk_s3::types::{BucketLifecycleConfiguration, ExpirationStatus, LifecycleRule, TransitionStorageClass};
+use e2d_backup::store::{Disposition, RuleMode, RuleReport, StoreError};
+use e2d_backup::{archive, lineage, segment};
+use std::error::Error as _;
 
-/// After how many days an upload is not going on any more.
-const BROKEN_OFF_DAYS: i32 = 7;
-/// For how many days what was deleted can be brought back, where the bucket keeps versions.
-const DELETED_DAYS: i32 = 30;
+const READ: &str = "s3:GetLifecycleConfiguration";
+const WRITE: &str = "s3:PutLifecycleConfiguration";
+/// Key prefixes, within the store, of the objects that a restore needs.
+const NEEDED: [&str; 5] = [lineage::KEY, archive::FOLDER, segment::FOLDER, "keys/", "secrets/"];
 
-/// Sees that our rules are there, and names those of others that delete what is ours.
-pub(super) async fn tidy(store: &S3Store) -> Result<Vec<String>, StoreError> {
-    let (client, bucket, url) = (store.client().await, &store.bucket.name, || store.url(""));
-    let found = match client.get_bucket_lifecycle_configuration().bucket(bucket).send().await {
-        Ok(found) => Some(found),
-        Err(error) if error.code() == Some("NoSuchLifecycleConfiguration") => None,
-        Err(error) => return Err(to_read(url(), error)),
+/// Reports the dangerous rules that remain after any update that `mode` allows.
+pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
+    let (prefix, mut report) = (store.bucket.prefix(), RuleReport::default());
+    let mut rules = match read(store).await {
+        Ok(Some(found)) => found.rules.unwrap_or_default(),
+        Ok(None) => return report,
+        Err(error) => {
+            report.unreadable = Some(failure("read", &error, "they may expire backups. Next: `e2d doctor`"));
+            report.dangers.extend(announced_expiry(store).await);
+            return report;
+        }
     };
-    let before = found.as_ref().and_then(|found| found.rules.clone()).unwrap_or_default();
-    let unfit = |error: BuildError| StoreError::Malformed { object: url(), source: error.into() };
-    let ours = ours(&store.bucket.prefix).map_err(unfit)?;
-    let mut rules = without_ours(&before, &store.bucket.prefix, &ours);
-    let dangers = rules.iter().filter_map(|rule| danger(rule, &store.bucket.prefix)).collect();
-    rules.extend(ours);
-    if rules != before {
-        let smallest = found.and_then(|found| found.transition_default_minimum_object_size);
-        let rules = BucketLifecycleConfiguration::builder().set_rules(Some(rules)).build().map_err(unfit)?;
-        let put = client.put_bucket_lifecycle_configuration().bucket(bucket).lifecycle_configuration(rules);
-        let put = put.set_transition_default_minimum_object_size(smallest.map(|size| size.as_str().into()));
-        put.send().await.map_err(|error| to_write(url(), error))?;
+    let remove = |rules: &[LifecycleRule]| merge::without_go_rule(rules, prefix);
+    let merge = |rules: &[LifecycleRule]| merge::with_cleanup_rules(remove(rules), prefix);
+    if mode == RuleMode::Manage && merge(&rules) != rules {
+        let mut updated = update(store, &merge).await;
+        if let Err(error) = &updated {
+            let fix = "if they are managed elsewhere, set `--snapshot-lifecycle check`";
+            report.unwritable = Some(failure("update", error, fix));
+            // A server that rejects the cleanup rules may still accept the removal, which matters more.
+            updated = update(store, &remove).await;
+        }
+        rules = updated.unwrap_or(rules);
     }
-    Ok(dangers)
+    report.dangers = rules.iter().filter_map(|rule| danger(rule, prefix)).collect();
+    report
 }
 
-fn ours(prefix: &str) -> Result<Vec<LifecycleRule>, BuildError> {
-    let rule = |folder: &str| {
-        let below = format!("{prefix}{folder}/");
-        let broken_off = AbortIncompleteMultipartUpload::builder().days_after_initiation(BROKEN_OFF_DAYS).build();
-        let deleted = NoncurrentVersionExpiration::builder().noncurrent_days(DELETED_DAYS).build();
-        LifecycleRule::builder()
-            .id(format!("e2d {below}"))
-            .filter(LifecycleRuleFilter::builder().prefix(below).build())
-            .status(ExpirationStatus::Enabled)
-            .abort_incomplete_multipart_upload(broken_off)
-            .noncurrent_version_expiration(deleted)
-            .expiration(LifecycleExpiration::builder().expired_object_delete_marker(true).build())
-            .build()
+fn failure(verb: &str, error: &StoreError, advice: &str) -> String {
+    let causes = std::iter::successors(error.source(), |&cause| cause.source());
+    let causes: Vec<String> = causes.map(ToString::to_string).collect();
+    format!("cannot {verb} the lifecycle rules of {} ({}); {advice}", error.object(), causes.join(": "))
+}
+
+/// Returns `None` if the server does not implement lifecycle rules.
+async fn read(store: &S3Store) -> Result<Option<Configuration>, StoreError> {
+    match store.send(|s3| s3.get_bucket_lifecycle_configuration().bucket(&store.bucket.name).send()).await {
+        Ok(found) => Ok(Some(found)),
+        Err(error) if error.code() == Some("NoSuchLifecycleConfiguration") => {
+            Ok(Some(Configuration::builder().build()))
+        }
+        Err(error) if status(&error) == Some(501) => Ok(None),
+        Err(error) => Err(to_read(READ, store.url(""), error)),
+    }
+}
+
+type Change<'a> = &'a (dyn Fn(&[LifecycleRule]) -> Vec<LifecycleRule> + Sync);
+
+/// Applies a change and returns the rules in effect. The write cannot be conditional, so each attempt reads first.
+async fn update(store: &S3Store, change: Change<'_>) -> Result<Vec<LifecycleRule>, StoreError> {
+    retry(|error: &StoreError| error.disposition() == Disposition::LookAgain, || update_once(store, change)).await
+}
+
+async fn update_once(store: &S3Store, change: Change<'_>) -> Result<Vec<LifecycleRule>, StoreError> {
+    let Some(found) = read(store).await? else { return Ok(Vec::new()) };
+    let (bucket, rules) = (&store.bucket.name, change(found.rules()));
+    if rules == found.rules() {
+        return Ok(rules);
+    }
+    if rules.is_empty() {
+        let deleted = store.send_once(|s3| s3.delete_bucket_lifecycle().bucket(bucket).send()).await;
+        return deleted.map(|_| rules).map_err(|error| to_write(WRITE, store.url(""), error));
+    }
+    let all = BucketLifecycleConfiguration::builder().set_rules(Some(rules.clone())).build();
+    let all = all.map_err(|error| StoreError::Malformed { object: store.url(""), source: error.into() })?;
+    let put = |s3: Client| {
+        let put = s3.put_bucket_lifecycle_configuration().bucket(bucket).lifecycle_configuration(all.clone());
+        put.set_transition_default_minimum_object_size(found.transition_default_minimum_object_size.clone()).send()
     };
-    ["archives", "keys", "segments"].into_iter().map(rule).collect()
+    match store.send_once(put).await {
+        Ok(_) => Ok(rules),
+        Err(error) if status(&error) == Some(501) => Ok(found.rules().to_vec()),
+        Err(error) => Err(to_write(WRITE, store.url(""), error)),
+    }
 }
 
-/// The rules of others, in their order.
-fn without_ours(rules: &[LifecycleRule], prefix: &str, ours: &[LifecycleRule]) -> Vec<LifecycleRule> {
-    let former = format!("E2DLifecycle-{prefix}");
-    let is_ours = |rule: &&LifecycleRule| rule.id == Some(former.clone()) || ours.iter().any(|own| own.id == rule.id);
-    rules.iter().filter(|rule| !is_ours(rule)).cloned().collect()
-}
-
-/// What a rule of others would do to backups, if anything.
-fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
-    #[expect(deprecated, reason = "old rules still have it")]
-    let own = rule.prefix.as_deref();
-    let filter = rule.filter.as_ref();
-    let both = filter.and_then(|filter| filter.and.as_ref()?.prefix.as_deref());
-    let below = filter.and_then(|filter| filter.prefix.as_deref()).or(both).or(own).unwrap_or_default();
-    let touches = prefix.starts_with(below) || below.starts_with(prefix);
-    let expiration = rule.expiration.as_ref().filter(|_| touches && rule.status == ExpirationStatus::Enabled)?;
-    let when = match (expiration.days, &expiration.date) {
-        (Some(days), _) => format!("after {days} days"),
-        (None, Some(date)) => format!("at {date:?}"),
-        (None, None) => return None,
+/// Tests the write permission by sending the current rules with a wrong digest.
+///
+/// A server that rejects the digest changes nothing, and one that ignores it stores the same rules again.
+pub(super) async fn check_write(store: &S3Store) -> Result<(), StoreError> {
+    let Some(found) = read(store).await? else { return Ok(()) };
+    let all = BucketLifecycleConfiguration::builder().set_rules(Some(found.rules().to_vec())).build();
+    let all = all.map_err(|error| StoreError::Malformed { object: store.url(""), source: error.into() })?;
+    let put = |s3: Client| {
+        s3.put_bucket_lifecycle_configuration()
+            .bucket(&store.bucket.name)
+            .lifecycle_configuration(all.clone())
+            .set_transition_default_minimum_object_size(found.transition_default_minimum_object_size.clone())
+            .customize()
+            .mutate_request(|request| {
+                request.headers_mut().insert("content-md5", "AAAAAAAAAAAAAAAAAAAAAA==");
+            })
+            .send()
     };
-    let id = rule.id.as_deref().unwrap_or("without a name");
+    match store.send_once(put).await {
+        Err(error) if matches!(status(&error), None | Some(401 | 403)) => Err(to_read(WRITE, store.url(""), error)),
+        _ => Ok(()),
+    }
+}
+
+/// Detects an expiry rule without permission to read the rules: S3 announces it on each object that it covers.
+async fn announced_expiry(store: &S3Store) -> Option<String> {
+    let head = |s3: Client| s3.head_object().bucket(&store.bucket.name).key(store.full(lineage::KEY)).send();
+    let expiry = store.send(head).await.ok()?.expiration.filter(|expiry| expiry.contains("expiry-date"))?;
     Some(format!(
-        "the bucket's lifecycle rule {id:?} deletes objects below {below:?} {when}, also what a restore needs"
+        "a bucket lifecycle rule deletes {} ({expiry}), which a restore needs. Remove the rule; e2d removes Go e2d's \
+         rule itself if it has {READ} and {WRITE}",
+        store.url(lineage::KEY)
+    ))
+}
+
+fn is_go_rule(rule: &LifecycleRule, prefix: &str) -> bool {
+    rule.id().and_then(|id| id.strip_prefix("E2DLifecycle-")) == Some(prefix)
+}
+
+/// The key prefix that a rule applies to.
+fn scope(rule: &LifecycleRule) -> &str {
+    #[expect(deprecated, reason = "legacy rules still have it")]
+    let legacy = rule.prefix();
+    rule.filter().and_then(|filter| filter.prefix().or_else(|| filter.and()?.prefix())).or(legacy).unwrap_or_default()
+}
+
+/// Whether a rule is enabled for some keys with this prefix.
+fn overlaps(rule: &LifecycleRule, prefix: &str) -> bool {
+    rule.status == ExpirationStatus::Enabled && (prefix.starts_with(scope(rule)) || scope(rule).starts_with(prefix))
+}
+
+/// Describes how a rule endangers the backups under `prefix`, if it does.
+fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
+    // e2d never tags objects.
+    let needs_tag = rule
+        .filter()
+        .is_some_and(|filter| filter.tag().is_some() || filter.and().is_some_and(|and| !and.tags().is_empty()));
+    if needs_tag || !NEEDED.iter().any(|needed| overlaps(rule, &format!("{prefix}{needed}"))) {
+        return None;
+    }
+    let expires = rule.expiration().and_then(|expiration| match (expiration.days, &expiration.date) {
+        (Some(days @ 1..), _) => Some(format!("deletes objects after {days} days")),
+        (_, Some(date)) => Some(format!("deletes objects from {date}")),
+        _ => None,
+    });
+    let mut classes = rule.transitions().iter().filter_map(|transition| transition.storage_class.as_ref());
+    let archives =
+        classes.find(|class| matches!(class, TransitionStorageClass::Glacier | TransitionStorageClass::DeepArchive));
+    let effect = expires.or_else(|| archives.map(|class| format!("moves objects to {class}")))?;
+    let fix = if is_go_rule(rule, prefix) {
+        &format!("Go e2d created it: remove it, or allow {WRITE} and use `--snapshot-lifecycle manage`")
+    } else {
+        "Remove the rule or narrow its prefix"
+    };
+    let (id, scope) = (rule.id().unwrap_or_default(), scope(rule));
+    Some(format!(
+        "bucket lifecycle rule {id:?} {effect} (prefix {scope:?}), including backups that a restore needs. {fix}"
     ))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use aws_sdk_s3::types::{LifecycleExpiration, LifecycleRuleFilter};
 
     fn expiring(id: &str, below: &str) -> LifecycleRule {
         LifecycleRule::builder()
@@ -109,16 +200,17 @@ mod tests {
         {
             assert_eq!(danger(&expiring("x", below), "prod/").is_some(), is_danger, "{below:?}");
         }
-        assert!(ours("prod/").unwrap().iter().all(|rule| danger(rule, "prod/").is_none()));
+        assert!(merge::with_cleanup_rules(Vec::new(), "prod/").iter().all(|rule| danger(rule, "prod/").is_none()));
     }
 
     /// S14: the rules of others stay, in their order; the one of the program before, for this folder alone, goes.
     #[test]
     fn the_rules_of_others_stay() {
         let (logs, other) = (expiring("logs", "logs/"), expiring("E2DLifecycle-other/", "other/"));
-        let ours = ours("prod/").unwrap();
+        let ours = merge::with_cleanup_rules(Vec::new(), "prod/");
         let all = [&[logs.clone(), expiring("E2DLifecycle-prod/", "prod/")], &ours[..], std::slice::from_ref(&other)]
             .concat();
-        assert_eq!(without_ours(&all, "prod/", &ours), [logs, other]);
+        let merged = merge::with_cleanup_rules(merge::without_go_rule(&all, "prod/"), "prod/");
+        assert_eq!(merged, [&[logs], &ours[..], &[other]].concat());
     }
 }

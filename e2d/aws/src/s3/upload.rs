@@ -6,10 +6,11 @@
 //!
 //! [multipart uploads]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html
 
-use super::S3Store;
-use super::answer::{to_read, to_write};
+use super::answer::{GET, PUT, to_read, to_write};
 use super::conditions::unique;
+use super::{S3Store, Sse};
 use crate::connect::{answered_within, patience};
+use crate::retry::{is_transient, retry};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::Config;
 use aws_sdk_s3::primitives::ByteStream;
@@ -64,6 +65,21 @@ pub(super) async fn upload(
     done
 }
 
+/// Starts a multipart upload and returns its ID.
+pub(super) async fn create(store: &S3Store, key: &str, mark: &str) -> Result<String, StoreError> {
+    let create = |s3: Client| {
+        let request = s3.create_multipart_upload().bucket(&store.bucket.name).key(store.full(key));
+        let request = match store.sse.clone() {
+            Some(Sse { algorithm, key }) => request.server_side_encryption(algorithm).set_ssekms_key_id(key),
+            None => request,
+        };
+        request.checksum_algorithm(SUMMED_BY).metadata(MARK, mark).send()
+    };
+    let object = store.url(key);
+    let id = store.send(create).await.map_err(|error| to_read(PUT, object.clone(), error))?.upload_id;
+    id.ok_or_else(|| StoreError::Malformed { object, source: "the server began an upload without an id".into() })
+}
+
 /// Bytes for one part: fewer only at the end.
 async fn fill(source: &mut (dyn AsyncRead + Send + Unpin)) -> io::Result<Bytes> {
     let mut part = BytesMut::with_capacity(PART_BYTES);
@@ -95,7 +111,7 @@ impl Target {
         let part = self.client.upload_part().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
         let part = part.part_number(number).checksum_algorithm(SUMMED_BY).body(ByteStream::from(bytes));
         let sent = part.customize().config_override(patience).send().await;
-        let sent = sent.map_err(|error| to_read(self.object.clone(), error))?;
+        let sent = sent.map_err(|error| to_read(PUT, self.object.clone(), error))?;
         let part = CompletedPart::builder().part_number(number).set_e_tag(sent.e_tag);
         Ok(part.set_checksum_crc32(sent.checksum_crc32).build())
     }
@@ -104,7 +120,7 @@ impl Target {
         let patience = Config::builder().timeout_config(patience(COMPLETED_WITHIN));
         let all = self.client.complete_multipart_upload().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
         let all = all.multipart_upload(parts).if_none_match("*").customize().config_override(patience);
-        all.send().await.map(drop).map_err(|error| to_write(self.object.clone(), error))
+        all.send().await.map(drop).map_err(|error| to_write(PUT, self.object.clone(), error))
     }
 
     /// The mark of the object that is there, empty if it has none; `None` if there is no object.
@@ -113,16 +129,17 @@ impl Target {
             Ok(head) => Ok(Some(head.metadata.and_then(|mut all| all.remove(MARK)).unwrap_or_default())),
             // The bucket has taken all parts a moment ago.
             Err(error) if error.raw_response().is_some_and(|raw| raw.status().as_u16() == 404) => Ok(None),
-            Err(error) => Err(to_read(self.object.clone(), error)),
+            Err(error) => Err(to_read(GET, self.object.clone(), error)),
         }
     }
 
     /// Has all parts thrown away.
     async fn abort(self) {
         let abort = self.client.abort_multipart_upload().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
-        let aborted = tokio::time::timeout(ABORT_WITHIN, abort.send()).await;
+        let aborted = tokio::time::timeout(ABORT_WITHIN, retry(is_transient, || abort.clone().send())).await;
         if !matches!(aborted, Ok(Ok(_))) {
-            tracing::warn!(object = self.object, "the parts of a broken upload are left in the bucket");
+            let needs = "s3:AbortMultipartUpload";
+            tracing::warn!(object = self.object, needs, "the parts of a broken upload are left in the bucket");
         }
     }
 }
@@ -135,13 +152,9 @@ struct Upload {
 
 impl Upload {
     async fn begin(store: &S3Store, key: &Key, object: String) -> Result<Self, StoreError> {
-        let (client, bucket, key) = (store.client().await, store.bucket.name.clone(), store.full(key.as_str()));
         let mark = unique();
-        let request = client.create_multipart_upload().bucket(&bucket).key(&key).checksum_algorithm(SUMMED_BY);
-        let request = request.metadata(MARK, &mark);
-        let Some(id) = request.send().await.map_err(|error| to_read(object.clone(), error))?.upload_id else {
-            return Err(StoreError::Malformed { object, source: "the server began an upload without an id".into() });
-        };
+        let id = create(store, key.as_str(), &mark).await?;
+        let (client, bucket, key) = (store.client().await, store.bucket.name.clone(), store.full(key.as_str()));
         Ok(Self { target: Target { client, bucket, key, id, mark, object }, is_over: false })
     }
 

@@ -3,8 +3,13 @@
 use crate::login;
 use anyhow::{Result, ensure};
 use e2d_aws::{KmsArn, KmsKey};
-use e2d_backup::keys::{MasterKey as _, MasterKeyError, Secret, Wrapped};
-use e2d_testkit::{LogGate, S3Server, Scratch};
+use e2d_backup::keys::{Keys, MasterKey as _, MasterKeyError, Rewrapped, Secret, Wrapped};
+use e2d_backup::secrets::{self, Secrets};
+use e2d_backup::store::{MemoryStore, Prefix, Store as _};
+use e2d_core::id::Nonce;
+use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// S15 S19: a data key comes back through the key that wrapped it alone; that KMS is away is no proof that a key is wrong.
 #[tokio::test]
@@ -14,7 +19,7 @@ async fn a_key_of_moto_wraps_and_unwraps() -> Result<()> {
     let key = || Ok::<_, anyhow::Error>(KmsKey::new(KmsArn::new(&server.kms_key()?)?, login(server.endpoint())));
     let (key, other) = (key()?, key()?);
     let secret = Secret::new([7; 32]);
-    let Wrapped { wrapping, bytes } = key.wrap(&secret).await?;
+    let Wrapped { wrapping, bytes, .. } = key.wrap(&secret).await?;
     ensure!(!bytes.windows(8).any(|part| part == [7; 8]), "the key lies open");
     ensure!(key.unwrap(&wrapping, &bytes).await? == secret);
     // KMS calls each of these by another name than moto does.
@@ -24,6 +29,71 @@ async fn a_key_of_moto_wraps_and_unwraps() -> Result<()> {
     server.process.kill()?;
     for outcome in [key.wrap(&secret).await.map(drop), key.unwrap(&wrapping, &bytes).await.map(drop)] {
         ensure!(matches!(outcome, Err(MasterKeyError::Unreachable(_))), "{outcome:?}");
+    }
+    drop(server);
+    scratch.passed(&LogGate::new())
+}
+
+#[tokio::test]
+async fn backups_open_with_the_previous_key_after_an_alias_moves() -> Result<()> {
+    let scratch = Scratch::new("kms-alias")?;
+    let server = S3Server::moto(&scratch)?;
+    let (old, new) = (server.kms_key()?, server.kms_key()?);
+    let keys = |arns: &[&str]| {
+        let key = |arn: &&str| Arc::new(KmsKey::new(KmsArn::new(arn).unwrap(), login(server.endpoint()))) as _;
+        Keys::new(arns.iter().map(key).collect())
+    };
+    for (name, is_resolved) in [("alias/resolved", true), ("alias/unresolved", false)] {
+        let alias = format!("{}:{name}", old.rsplit_once(':').unwrap().0);
+        let target = |key: &str| format!(r#"{{"AliasName":"{name}","TargetKeyId":"{key}"}}"#);
+        server.kms("CreateAlias", &target(&old))?;
+        let store = MemoryStore::new();
+        secrets::keep(&store, &keys(&[&alias]), &Secrets::default(), Nonce(1), jiff::Timestamp::UNIX_EPOCH).await?;
+        let object = store.list(&Prefix::default(), None, 10).await?.entries.pop().unwrap().key;
+        let text = String::from_utf8(store.get(&object, 9999).await?.unwrap().bytes)?;
+        let field = format!("\"resolved_key_id\": \"{old}\",");
+        ensure!(text.contains(&field) && text.contains(&alias), "{text}");
+        if !is_resolved {
+            // Earlier releases record only the alias.
+            store.plant(object, text.replace(&field, ""));
+        }
+        ensure!(secrets::newest(&store, &keys(&[&alias])).await?.is_some());
+
+        server.kms("UpdateAlias", &target(&new))?;
+        let error = format!("{:?}", secrets::newest(&store, &keys(&[&alias])).await.err());
+        ensure!(error.contains(if is_resolved { &old } else { &alias }), "{error}");
+        ensure!(secrets::newest(&store, &keys(&[&old])).await?.is_some());
+        let place = secrets::key_places(&store).await?.remove(0);
+        ensure!(keys(&[&alias, &old]).rewrap_place(&store, &place).await? == Rewrapped::Done);
+        ensure!(secrets::newest(&store, &keys(&[&new])).await?.is_some());
+    }
+    drop(server);
+    scratch.passed(&LogGate::new())
+}
+
+#[tokio::test]
+async fn throttling_is_retried_and_refusals_name_the_fix() -> Result<()> {
+    let scratch = Scratch::new("kms-errors")?;
+    let server = S3Server::moto(&scratch)?;
+    let proxy = Proxy::start(server.address(), None)?;
+    let key = KmsKey::new(KmsArn::new(&server.kms_key()?)?, login(proxy.endpoint()));
+    let requests = AtomicUsize::new(0);
+    proxy.judge(move |_| match requests.fetch_add(1, Ordering::Relaxed) % 3 {
+        0 => Fate::Answered(400, &[], r#"{"__type":"ThrottlingException"}"#),
+        1 => Fate::Unanswered,
+        _ => Fate::Pass,
+    });
+    let secret = Secret::new([7; 32]);
+    let Wrapped { wrapping, bytes, .. } = key.wrap(&secret).await?;
+    ensure!(key.unwrap(&wrapping, &bytes).await? == secret);
+    for (body, fix) in [
+        (r#"{"__type":"DisabledException"}"#, "enable-key"),
+        (r#"{"__type":"KMSInvalidStateException"}"#, "pending deletion"),
+        (r#"{"__type":"AccessDeniedException"}"#, "allow kms:Decrypt"),
+    ] {
+        proxy.judge(move |_| Fate::Answered(400, &[], body));
+        let error = key.unwrap(&wrapping, &bytes).await.err();
+        ensure!(matches!(&error, Some(MasterKeyError::Refused(why)) if why.contains(fix)), "{error:?}");
     }
     drop(server);
     scratch.passed(&LogGate::new())

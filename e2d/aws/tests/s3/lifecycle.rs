@@ -1,13 +1,17 @@
 //! What a bucket deletes by itself.
 
-use crate::store;
+use crate::{login, store};
 use anyhow::{Context as _, Result, ensure};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{BehaviorVersion, Builder, Credentials, Region};
 use aws_sdk_s3::types::{
     BucketLifecycleConfiguration, ExpirationStatus, LifecycleExpiration, LifecycleRule, LifecycleRuleFilter,
+    NoncurrentVersionExpiration, Tag, Transition,
 };
-use e2d_testkit::{LogGate, S3Server, Scratch};
+use e2d_aws::{Bucket, S3Store};
+use e2d_backup::store::{RuleMode, RuleReport, StoreError};
+use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
+use std::sync::atomic::{AtomicBool, Ordering};
 
 pub(crate) fn client(endpoint: &str) -> Client {
     let who = Credentials::new(S3Server::KEY, S3Server::SECRET, None, None, "test");
@@ -63,4 +67,164 @@ async fn a_bucket_keeps_the_rules_of_others() -> Result<()> {
     ensure!(names().await?.len() == 4);
     drop(server);
     scratch.passed(&LogGate::new())
+}
+
+/// A moto bucket. The test reaches it directly, and e2d through a proxy.
+struct Fixture {
+    proxy: Proxy,
+    server: S3Server,
+    scratch: Scratch,
+}
+
+impl Fixture {
+    fn new(name: &str) -> Result<Self> {
+        let scratch = Scratch::new(name)?;
+        let server = S3Server::moto(&scratch)?;
+        Ok(Self { proxy: Proxy::start(server.address(), None)?, server, scratch })
+    }
+
+    async fn set(&self, rules: Vec<LifecycleRule>) -> Result<()> {
+        let rules = BucketLifecycleConfiguration::builder().set_rules(Some(rules)).build()?;
+        let put = client(&self.server.endpoint()).put_bucket_lifecycle_configuration().bucket(S3Server::BUCKET);
+        Ok(put.lifecycle_configuration(rules).send().await.map(drop)?)
+    }
+
+    async fn rules(&self) -> Result<Vec<LifecycleRule>> {
+        let get = client(&self.server.endpoint()).get_bucket_lifecycle_configuration().bucket(S3Server::BUCKET);
+        Ok(get.send().await?.rules.unwrap_or_default())
+    }
+
+    async fn report(&self, prefix: &str, mode: RuleMode) -> Result<RuleReport> {
+        Ok(store(self.proxy.endpoint(), prefix)?.lifecycle_rules(mode).await)
+    }
+
+    async fn manage(&self, prefix: &str) -> Result<()> {
+        let report = self.report(prefix, RuleMode::Manage).await?;
+        ensure!(report == RuleReport::default(), "{report:?}");
+        Ok(())
+    }
+
+    fn deny_writes(&self) {
+        self.proxy.judge(|request| if request.method() == "GET" { Fate::Pass } else { Fate::Refused(403) });
+    }
+
+    fn passed(self) -> Result<()> {
+        drop(self.server);
+        self.scratch.passed(&LogGate::new())
+    }
+}
+
+/// S14
+#[tokio::test]
+async fn go_rule_is_a_danger_until_it_is_removed() -> Result<()> {
+    let bucket = Fixture::new("go-rule")?;
+    bucket.set(vec![expiring("E2DLifecycle-one/", "one/")?]).await?;
+    let names_rule = |report: &RuleReport| matches!(&report.dangers[..], [only] if only.contains("E2DLifecycle-one/"));
+    let before = bucket.rules().await?;
+    ensure!(names_rule(&bucket.report("one", RuleMode::Check).await?) && bucket.rules().await? == before);
+
+    bucket.deny_writes();
+    let report = bucket.report("one", RuleMode::Manage).await?;
+    ensure!(names_rule(&report), "{report:?}");
+    ensure!(report.unwritable.is_some_and(|why| why.contains("s3:PutLifecycleConfiguration")));
+
+    let expiry = &[("x-amz-expiration", r#"expiry-date="Fri, 21 Dec 2029 00:00:00 GMT", rule-id="E2DLifecycle-one/""#)];
+    bucket.proxy.judge(
+        move |request| if request.method() == "HEAD" { Fate::Answered(200, expiry, "") } else { Fate::Refused(403) },
+    );
+    let report = bucket.report("one", RuleMode::Manage).await?;
+    ensure!(names_rule(&report), "{report:?}");
+    ensure!(report.unreadable.is_some_and(|why| why.contains("s3:GetLifecycleConfiguration")));
+
+    // The server rejects the cleanup rules.
+    bucket.proxy.judge(|request| if request.method() == "PUT" { Fate::Refused(400) } else { Fate::Pass });
+    let report = bucket.report("one", RuleMode::Manage).await?;
+    ensure!(report.dangers.is_empty() && report.unwritable.is_some(), "{report:?}");
+    ensure!(bucket.report("one", RuleMode::Check).await? == RuleReport::default());
+
+    let failed = AtomicBool::new(false);
+    bucket.proxy.judge(move |request| {
+        if request.method() == "PUT" && !failed.swap(true, Ordering::Relaxed) { Fate::Refused(409) } else { Fate::Pass }
+    });
+    bucket.manage("one").await?;
+    ensure!(bucket.rules().await?.len() == 3);
+    bucket.passed()
+}
+
+/// S14
+#[tokio::test]
+async fn only_rules_that_break_a_restore_are_dangers() -> Result<()> {
+    let bucket = Fixture::new("dangers")?;
+    let mut cases = vec![(expiring("logs", "one/logs/")?, false), (expiring("lineage", "one/lineage")?, true)];
+    for (class, is_danger) in [("GLACIER", true), ("DEEP_ARCHIVE", true), ("GLACIER_IR", false)] {
+        let mut rule = expiring(class, "")?;
+        rule.expiration = None;
+        rule.transitions = Some(vec![Transition::builder().days(30).storage_class(class.into()).build()]);
+        cases.push((rule, is_danger));
+    }
+    let (mut disabled, mut tagged) = (expiring("disabled", "")?, expiring("tagged", "")?);
+    disabled.status = ExpirationStatus::Disabled;
+    tagged.filter = Some(LifecycleRuleFilter::builder().tag(Tag::builder().key("k").value("v").build()?).build());
+    cases.extend([(disabled, false), (tagged, false)]);
+    for (rule, is_danger) in cases {
+        bucket.set(vec![rule.clone()]).await?;
+        let report = bucket.report("one", RuleMode::Check).await?;
+        ensure!(report.unreadable.is_none() && report.dangers.len() == usize::from(is_danger), "{rule:?}: {report:?}");
+    }
+    bucket.passed()
+}
+
+#[tokio::test]
+async fn merging_respects_the_owner_and_converges() -> Result<()> {
+    let bucket = Fixture::new("merge")?;
+    let mut legacy = expiring("logs", "")?;
+    #[expect(deprecated, reason = "the legacy format is under test")]
+    let prefix = &mut legacy.prefix;
+    (*prefix, legacy.filter) = (Some("logs/".to_owned()), None);
+    bucket.set(vec![legacy]).await?;
+    let before = bucket.rules().await?;
+    bucket.manage("one").await?;
+    let rules = bucket.rules().await?;
+    ensure!(rules.len() == 4 && rules[0] == before[0] && rules.iter().all(|rule| rule.filter.is_none()), "{rules:?}");
+
+    // The owner adds a longer retention after one cluster has written its rules, and before the other does.
+    bucket.set(vec![expiring("logs", "logs/")?]).await?;
+    bucket.manage("one").await?;
+    let mut year = expiring("year", "")?;
+    year.expiration = None;
+    year.noncurrent_version_expiration = Some(NoncurrentVersionExpiration::builder().noncurrent_days(365).build());
+    bucket.set([bucket.rules().await?, vec![year]].concat()).await?;
+    bucket.manage("one").await?;
+    bucket.manage("other").await?;
+    let rules = bucket.rules().await?;
+    let days = rules.iter().filter_map(|rule| rule.noncurrent_version_expiration()?.noncurrent_days);
+    ensure!(rules.len() == 8 && days.eq([365]), "{rules:?}");
+
+    bucket.deny_writes();
+    bucket.manage("one").await?;
+    bucket.manage("other").await?;
+    bucket.passed()
+}
+
+#[tokio::test]
+async fn a_server_without_lifecycle_rules_gives_an_empty_report() -> Result<()> {
+    let scratch = Scratch::new("no-lifecycle")?;
+    let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
+    let report = store(server.endpoint(), "one")?.lifecycle_rules(RuleMode::Manage).await;
+    ensure!(report == RuleReport::default(), "{report:?}");
+    drop(server);
+    scratch.passed(&LogGate::new())
+}
+
+#[tokio::test]
+async fn checking_the_write_permission_changes_no_rule() -> Result<()> {
+    let bucket = Fixture::new("check-write")?;
+    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, login(bucket.proxy.endpoint()));
+    bucket.set(vec![expiring("logs", "logs/")?]).await?;
+    let before = bucket.rules().await?;
+    store.check_lifecycle_write().await?;
+    ensure!(bucket.rules().await? == before);
+    bucket.deny_writes();
+    ensure!(matches!(store.check_lifecycle_write().await, Err(StoreError::Denied { .. })));
+    bucket.passed()
 }

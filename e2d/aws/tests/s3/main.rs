@@ -3,11 +3,15 @@
 #[cfg(test)]
 mod contract;
 #[cfg(test)]
+mod environment;
+#[cfg(test)]
 mod kms;
 #[cfg(test)]
 mod lifecycle;
 #[cfg(test)]
 mod refusals;
+#[cfg(test)]
+mod requests;
 #[cfg(test)]
 mod weather;
 

@@ -86,6 +86,9 @@ pub struct WrappedKey {
     pub data_key_id: Digest,
     /// Which master key unwraps it.
     pub master_key_id: String,
+    /// The key that `master_key_id` pointed to at the time, if that is an alias.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resolved_key_id: Option<String>,
     /// How it is wrapped.
     pub wrapping: String,
     /// The wrapped key, in hexadecimal digits.
@@ -116,8 +119,13 @@ impl WrappedKey {
             let _ = write!(text, "{byte:02x}");
             text
         });
-        let wrapping = wrapped.wrapping.clone();
-        Self { format: FORMAT, epoch, nonce, data_key_id, master_key_id, wrapping, wrapped: hex }
+        let (wrapping, resolved_key_id) = (wrapped.wrapping.clone(), wrapped.resolved_key_id.clone());
+        Self { format: FORMAT, epoch, nonce, data_key_id, master_key_id, resolved_key_id, wrapping, wrapped: hex }
+    }
+
+    /// The most exact name of the master key.
+    pub(crate) fn master(&self) -> &str {
+        self.resolved_key_id.as_deref().unwrap_or(&self.master_key_id)
     }
 
     pub(crate) fn encode(&self) -> Vec<u8> {

@@ -160,9 +160,9 @@ impl Objects {
             return Some(format!("encrypted with {}, which this e2d cannot read", encryption.scheme));
         }
         match &self.key.0 {
-            Some((_, Read::Done(Some(key)))) if keys.has(&key.master_key_id) => None,
+            Some((_, Read::Done(Some(key)))) if keys.has(key.master()) => None,
             Some((_, Read::Done(Some(key)))) => {
-                Some(format!("encrypted under the master key {}, which is not given", cut(&key.master_key_id)))
+                Some(format!("encrypted under the master key {}, which is not given", cut(key.master())))
             }
             Some((_, Read::Done(None))) => Some("its key cannot be understood".to_owned()),
             Some((_, Read::Closed(reason))) => Some(reason.clone()),

@@ -38,7 +38,9 @@ impl MasterKey for FileKey {
     }
 
     fn wrap<'a>(&'a self, key: &'a Secret) -> BoxFuture<'a, Result<Wrapped, MasterKeyError>> {
-        Box::pin(async { Ok(Wrapped { wrapping: WRAPPING.to_owned(), bytes: wrap(&self.kek, key)? }) })
+        Box::pin(async {
+            Ok(Wrapped { resolved_key_id: None, wrapping: WRAPPING.to_owned(), bytes: wrap(&self.kek, key)? })
+        })
     }
 
     fn unwrap<'a>(&'a self, wrapping: &'a str, wrapped: &'a [u8]) -> BoxFuture<'a, Result<Secret, MasterKeyError>> {

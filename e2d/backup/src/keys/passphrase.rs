@@ -83,7 +83,7 @@ impl MasterKey for Passphrase {
         Box::pin(async {
             let wrapping = self.wrapping.lock().unwrap_or_else(PoisonError::into_inner).clone();
             let bytes = wrap(&self.kek(&wrapping).await?, key)?;
-            Ok(Wrapped { wrapping, bytes })
+            Ok(Wrapped { resolved_key_id: None, wrapping, bytes })
         })
     }
 

@@ -7,7 +7,7 @@ use super::{MAX_BYTES, Segment, SegmentName};
 use crate::archive::{Extent, FORMAT};
 use crate::database::{Lease, Position, Record};
 use crate::frames::{Opener, Sealer};
-use crate::keys::{DataKey, KeyError};
+use crate::keys::{DataKey, KeyError, MasterKeyError};
 use crate::store::{Disposition, Store, StoreError};
 use e2d_core::id::{Digest, Revision};
 use serde::{Deserialize, Serialize};
@@ -104,7 +104,10 @@ impl SegmentError {
     pub(super) fn rules_out(&self, name: &SegmentName) -> bool {
         let is_of_one = |source: &StoreError| source.is_of_the_object() && !matches!(source, StoreError::Denied { .. });
         match self {
-            Self::List(_) => false,
+            // Once the key is enabled or permitted again, nothing is lost.
+            Self::List(_) | Self::Key { source: KeyError::Master { source: MasterKeyError::Refused(_), .. }, .. } => {
+                false
+            }
             Self::Store { segment, source } => segment == name && is_of_one(source),
             Self::Key { segment, source: KeyError::Store { source, .. } } => {
                 segment.writer == name.writer && is_of_one(source)

@@ -1,0 +1,64 @@
+//! HTTP clients for the AWS SDK, on rustls with aws-lc-rs.
+//!
+//! `control-plane-aws` compiles this file too, so that both binaries treat proxies alike.
+
+use crate::SharedHttpClient;
+use aws_smithy_http_client::proxy::ProxyConfig;
+use aws_smithy_http_client::tls::Provider;
+use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
+use aws_smithy_http_client::{Builder, Connector};
+
+/// Variables that can move a credential endpoint from its plain HTTP default to HTTPS.
+const CREDENTIAL_ENDPOINTS: [&str; 2] = ["AWS_EC2_METADATA_SERVICE_ENDPOINT", "AWS_CONTAINER_CREDENTIALS_FULL_URI"];
+
+/// Returns a client that never uses a proxy.
+pub(crate) fn direct() -> SharedHttpClient {
+    Builder::new().tls_provider(Provider::Rustls(CryptoMode::AwsLc)).build_https()
+}
+
+/// Returns a client that honours `HTTPS_PROXY` and `NO_PROXY`.
+///
+/// Plain HTTP is never proxied, which keeps IMDS and container credentials away from the proxy.
+pub(crate) fn proxied() -> SharedHttpClient {
+    let Some(proxy) = proxy() else { return direct() };
+    Builder::new().build_with_connector_fn(move |settings, components| {
+        let mut connector = Connector::builder().proxy_config(proxy.clone());
+        connector.set_connector_settings(settings.cloned());
+        if let Some(components) = components {
+            connector.set_sleep_impl(components.sleep_impl());
+        }
+        connector.tls_provider(Provider::Rustls(CryptoMode::AwsLc)).build()
+    })
+}
+
+fn proxy() -> Option<ProxyConfig> {
+    let url = variable("HTTPS_PROXY").or_else(|| variable("https_proxy"))?;
+    let url = if url.contains("://") { url } else { format!("http://{url}") };
+    let mut exempt = variable("NO_PROXY").or_else(|| variable("no_proxy")).unwrap_or_default();
+    // The SDK applies `*` to host names only, not to IP addresses.
+    if exempt.split(',').any(|entry| entry.trim() == "*") {
+        return None;
+    }
+    for endpoint in CREDENTIAL_ENDPOINTS.into_iter().filter_map(variable) {
+        exempt.extend([",", host(&endpoint).unwrap_or_default()]);
+    }
+    let Ok(proxy) = ProxyConfig::https(url) else {
+        // The value may contain a password.
+        tracing::warn!("ignoring HTTPS_PROXY: expected an http:// or https:// URL");
+        return None;
+    };
+    Some(proxy.no_proxy(exempt))
+}
+
+fn host(url: &str) -> Option<&str> {
+    let authority = url.split_once("://")?.1.split(['/', '?']).next()?.rsplit('@').next()?;
+    match authority.strip_prefix('[') {
+        Some(ipv6) => ipv6.split(']').next(),
+        None => authority.split(':').next(),
+    }
+}
+
+/// Reads an environment variable. An empty one counts as unset.
+pub(crate) fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}

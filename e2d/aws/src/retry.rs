@@ -1,0 +1,61 @@
+//! Retries for idempotent requests.
+//!
+//! The SDK's own retries are off for S3 and KMS: they would repeat conditional writes, which then conflict
+//! with themselves, and they don't cover a download that breaks off.
+
+use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
+use std::error::Error;
+use std::hash::{BuildHasher as _, RandomState};
+use std::time::Duration;
+use tokio::time::Instant;
+
+const ATTEMPTS: u32 = 5;
+/// The shortest delay before the first retry. It doubles each time, and jitter adds up to 100%.
+const FIRST_DELAY: Duration = Duration::from_millis(50);
+/// No retry starts after this long, so a request that timed out is retried once.
+const DEADLINE: Duration = Duration::from_secs(15);
+
+/// Retries transient failures with exponential backoff. Returns the last error.
+pub(crate) async fn retry<T, E: Error, F: Future<Output = Result<T, E>>>(
+    is_transient: impl Fn(&E) -> bool,
+    attempt: impl Fn() -> F,
+) -> Result<T, E> {
+    let started = Instant::now();
+    let (mut attempts, mut delay) = (1, FIRST_DELAY);
+    loop {
+        match Box::pin(attempt()).await {
+            Err(error) if attempts < ATTEMPTS && started.elapsed() < DEADLINE && is_transient(&error) => {
+                tracing::debug!(%error, attempts, "retrying AWS request");
+            }
+            outcome => return outcome,
+        }
+        let percent = (RandomState::new().hash_one(attempts) % 100) as u32;
+        tokio::time::sleep(delay + delay * percent / 100).await;
+        (attempts, delay) = (attempts + 1, delay * 2);
+    }
+}
+
+/// Whether the same request may succeed a moment later.
+pub(crate) fn is_transient<E: ProvideErrorMetadata + Error + 'static>(error: &SdkError<E>) -> bool {
+    match status(error) {
+        None => !was_never_sent(error),
+        Some(501 | 507) => false,
+        // A success status is an error when the body breaks off or reports a late failure.
+        Some(200..300 | 408 | 409 | 429 | 500..) => true,
+        Some(_) => {
+            matches!(error, SdkError::ResponseError(_))
+                || matches!(error.code(), Some("RequestTimeout" | "ThrottlingException" | "KMS.ThrottlingException"))
+        }
+    }
+}
+
+/// The HTTP status, if there was a response.
+pub(crate) fn status<E>(error: &SdkError<E>) -> Option<u16> {
+    error.raw_response().map(|raw| raw.status().as_u16())
+}
+
+/// Whether a request without a response could not be built, or had no credentials.
+pub(crate) fn was_never_sent<E: Error + 'static>(error: &SdkError<E>) -> bool {
+    let mut causes = std::iter::successors(error.source(), |&cause| cause.source());
+    matches!(error, SdkError::ConstructionFailure(_)) || causes.any(|cause| cause.to_string().contains("credentials"))
+}

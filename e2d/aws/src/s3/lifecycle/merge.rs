@@ -1,0 +1,71 @@
+//! Merges e2d's cleanup rules into a bucket's lifecycle configuration.
+//!
+//! The cleanup rules remove only what no listing shows: incomplete uploads, noncurrent versions and delete markers.
+
+use super::{is_go_rule, overlaps};
+use aws_sdk_s3::types::{
+    AbortIncompleteMultipartUpload, ExpirationStatus, LifecycleExpiration, LifecycleRule, LifecycleRuleFilter,
+    NoncurrentVersionExpiration,
+};
+
+const INCOMPLETE_UPLOAD_DAYS: i32 = 7;
+const NONCURRENT_DAYS: i32 = 30;
+
+/// The rules without Go e2d's expiry rule for this prefix.
+pub(super) fn without_go_rule(rules: &[LifecycleRule], prefix: &str) -> Vec<LifecycleRule> {
+    rules.iter().filter(|rule| !is_go_rule(rule, prefix)).cloned().collect()
+}
+
+/// Appends the missing cleanup rules. Existing ones keep their position and any edits, so a second merge changes nothing.
+///
+/// Of two overlapping rules S3 applies the shorter period, so ours omit each action that another rule configures.
+pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) -> Vec<LifecycleRule> {
+    // S3 rejects a configuration that mixes `Filter` with the legacy top-level `Prefix`.
+    let is_legacy = rules.iter().any(|rule| rule.filter.is_none());
+    for directory in ["archives/", "keys/", "segments/"] {
+        let scope = format!("{prefix}{directory}");
+        let Some(mut ours) = cleanup_rule(&scope, is_legacy) else { continue };
+        let position = rules.iter().position(|rule| rule.id == ours.id);
+        if let Some(position) = position {
+            ours = rules.remove(position);
+        }
+        for other in rules.iter().filter(|rule| overlaps(rule, &scope)) {
+            if other.noncurrent_version_expiration.is_some() || !other.noncurrent_version_transitions().is_empty() {
+                ours.noncurrent_version_expiration = None;
+            }
+            if other.abort_incomplete_multipart_upload.is_some() {
+                ours.abort_incomplete_multipart_upload = None;
+            }
+            // The legacy format also forbids the same action on overlapping prefixes.
+            if is_legacy && other.expiration.is_some() {
+                ours.expiration = None;
+            }
+        }
+        if has_action(&ours) {
+            rules.insert(position.unwrap_or(rules.len()), ours);
+        }
+    }
+    rules
+}
+
+fn cleanup_rule(scope: &str, is_legacy: bool) -> Option<LifecycleRule> {
+    let uploads = AbortIncompleteMultipartUpload::builder().days_after_initiation(INCOMPLETE_UPLOAD_DAYS).build();
+    let rule = LifecycleRule::builder()
+        .id(format!("e2d {scope}"))
+        .status(ExpirationStatus::Enabled)
+        .abort_incomplete_multipart_upload(uploads)
+        .noncurrent_version_expiration(NoncurrentVersionExpiration::builder().noncurrent_days(NONCURRENT_DAYS).build())
+        .expiration(LifecycleExpiration::builder().expired_object_delete_marker(true).build());
+    #[expect(deprecated, reason = "the bucket's other rules use the legacy format")]
+    let rule =
+        if is_legacy { rule.prefix(scope) } else { rule.filter(LifecycleRuleFilter::builder().prefix(scope).build()) };
+    rule.build().ok()
+}
+
+fn has_action(rule: &LifecycleRule) -> bool {
+    rule.expiration.is_some()
+        || rule.noncurrent_version_expiration.is_some()
+        || rule.abort_incomplete_multipart_upload.is_some()
+        || !rule.transitions().is_empty()
+        || !rule.noncurrent_version_transitions().is_empty()
+}

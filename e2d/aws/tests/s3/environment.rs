@@ -1,0 +1,140 @@
+//! Settings that come from environment variables: proxies, web identities and the region.
+//!
+//! A process cannot safely change its own environment, so each test runs its client half in a copy of itself.
+
+use anyhow::{Context as _, Result, ensure};
+use e2d_aws::{Bucket, Login, S3Store};
+use e2d_backup::store::{Key, Store as _, StoreError};
+use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch, wait_for_async};
+use std::net::TcpListener;
+use std::process::Command;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+const CLIENT: &str = "E2D_TEST_AWS_CLIENT";
+const PATIENCE: Duration = Duration::from_mins(1);
+const MISSING: Fate = Fate::Answered(404, &[], "<Error><Code>NoSuchKey</Code></Error>");
+
+fn is_client() -> bool {
+    std::env::var_os(CLIENT).is_some()
+}
+
+/// Runs the current test as the client, with only these variables.
+fn run_client(variables: &[(&str, &str)]) -> Result<()> {
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args(["--exact", std::thread::current().name().context("unnamed test")?]).env_clear().env(CLIENT, "1");
+    let output = command.env("AWS_EC2_METADATA_DISABLED", "true").envs(variables.iter().copied()).output()?;
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    ensure!(output.status.success() && stdout.contains("1 passed"), "{stdout}");
+    Ok(())
+}
+
+/// A server that answers every request itself.
+fn mock() -> Result<Proxy> {
+    let mock = Proxy::start(TcpListener::bind("127.0.0.1:0")?.local_addr()?, None)?;
+    mock.judge(|_| Fate::Refused(404));
+    Ok(mock)
+}
+
+/// Serves instance and container credentials. The first region lookup fails.
+fn imds() -> Result<Proxy> {
+    const CREDENTIALS: &str = r#"{"Code":"Success","AccessKeyId":"id","SecretAccessKey":"secret","Token":"token",
+        "Expiration":"2099-01-01T00:00:00Z"}"#;
+    let (imds, has_failed) = (mock()?, AtomicBool::new(false));
+    imds.judge(move |request| match request.uri().path().rsplit('/').next() {
+        Some("token") => Fate::Answered(200, &[("x-aws-ec2-metadata-token-ttl-seconds", "21600")], "token"),
+        Some("region") if has_failed.swap(true, Ordering::Relaxed) => Fate::Answered(200, &[], "us-gov-west-1"),
+        Some("") => Fate::Answered(200, &[], "role"),
+        Some("role") => Fate::Answered(200, &[], CREDENTIALS),
+        _ => Fate::Refused(404),
+    });
+    Ok(imds)
+}
+
+#[tokio::test]
+async fn https_proxy_applies_to_s3_but_not_to_credentials() -> Result<()> {
+    if is_client() {
+        // Without credentials this would be `Denied`.
+        let found = S3Store::new(Bucket::new("store")?, Login::default()).get(&Key::new("lineage")?, 9).await;
+        ensure!(matches!(found, Err(StoreError::Unreachable { .. })), "{found:?}");
+        return Ok(());
+    }
+    let (imds, proxy, s3) = (imds()?, mock()?, mock()?);
+    let seen = Arc::new(Mutex::new(Vec::new()));
+    let log = seen.clone();
+    proxy.judge(move |request| {
+        let password = request.headers().contains_key("proxy-authorization");
+        log.lock().unwrap().push(format!("{} {} {password}", request.method(), request.uri()));
+        Fate::Refused(502)
+    });
+    let target = s3.endpoint().replace("http://127.0.0.1", "localhost");
+    let (url, container) = (proxy.endpoint().replace("//", "//user:password@"), imds.endpoint() + "/role");
+    for (extra, is_proxied) in [
+        (("NO_PROXY", "other.invalid"), true),
+        (("AWS_CONTAINER_CREDENTIALS_FULL_URI", container.as_str()), true),
+        (("NO_PROXY", "other.invalid, localhost"), false),
+    ] {
+        run_client(&[
+            ("AWS_ENDPOINT_URL", &format!("https://{target}")),
+            ("AWS_EC2_METADATA_DISABLED", "false"),
+            ("AWS_EC2_METADATA_SERVICE_ENDPOINT", &imds.endpoint()),
+            ("HTTPS_PROXY", &url),
+            ("HTTP_PROXY", &url),
+            extra,
+        ])?;
+        let mut seen = std::mem::take(&mut *seen.lock().unwrap());
+        seen.dedup();
+        ensure!(seen == is_proxied.then(|| format!("CONNECT {target} true")).as_slice(), "{extra:?}: {seen:?}");
+    }
+    Ok(())
+}
+
+/// S3 does not redirect across partitions, so only a second lookup can find this region.
+#[tokio::test]
+async fn a_failed_region_lookup_is_repeated() -> Result<()> {
+    if is_client() {
+        let (store, key) = (S3Store::new(Bucket::new("store")?, Login::default()), Key::new("lineage")?);
+        ensure!(matches!(store.get(&key, 9).await, Err(StoreError::Denied { .. })));
+        ensure!(wait_for_async(PATIENCE, "the right region", async || store.get(&key, 9).await).await?.is_none());
+        return Ok(());
+    }
+    let (scratch, imds, s3) = (Scratch::new("region-lookup")?, imds()?, mock()?);
+    s3.judge(|request| {
+        let is_right = request.headers()["authorization"].to_str().unwrap().contains("/us-gov-west-1/");
+        if is_right { MISSING } else { Fate::Refused(403) }
+    });
+    // An endpoint in a variable would turn the lookup off.
+    let config = scratch.path().join("config");
+    std::fs::write(&config, format!("[default]\nendpoint_url = {}\n", s3.endpoint()))?;
+    run_client(&[
+        ("AWS_CONFIG_FILE", config.as_str()),
+        ("AWS_EC2_METADATA_DISABLED", "false"),
+        ("AWS_EC2_METADATA_SERVICE_ENDPOINT", &imds.endpoint()),
+        // Keeps requests on loopback even if the endpoint were ignored.
+        ("HTTPS_PROXY", &imds.endpoint()),
+    ])?;
+    scratch.passed(&LogGate::new())
+}
+
+#[tokio::test]
+async fn a_web_identity_works_with_a_session_name() -> Result<()> {
+    if is_client() {
+        let store = S3Store::new(Bucket::new("store")?, Login { session: Some("node-1".into()), ..Login::default() });
+        ensure!(tokio::time::timeout(PATIENCE, store.get(&Key::new("lineage")?, 9)).await??.is_none());
+        return Ok(());
+    }
+    let scratch = Scratch::new("web-identity")?;
+    let (server, dead_end) = (S3Server::moto(&scratch)?, mock()?);
+    let token = scratch.path().join("token");
+    std::fs::write(&token, "token")?;
+    run_client(&[
+        ("AWS_ENDPOINT_URL", &server.endpoint()),
+        ("AWS_WEB_IDENTITY_TOKEN_FILE", token.as_str()),
+        ("AWS_ROLE_ARN", "arn:aws:iam::123456789012:role/e2d"),
+        // Keeps requests on loopback even if the endpoint were ignored.
+        ("HTTPS_PROXY", &dead_end.endpoint()),
+    ])?;
+    drop(server);
+    scratch.passed(&LogGate::new())
+}
