@@ -24,6 +24,8 @@ use tokio::time::Instant;
 
 /// How long after a failure it is begun anew, and how long at most between two tries to store a segment.
 const AGAIN_AFTER: Duration = Duration::from_secs(2);
+/// The longest delay between attempts to start recording. Each attempt costs a LIST request.
+const MAX_START_DELAY: Duration = Duration::from_secs(30);
 /// For how long what was recorded must stay closed before it is given up: a store may show its past for a moment, without the newest keys.
 const CLOSED_FOR: Duration = Duration::from_secs(5);
 /// How long the store may take for what is left when this node is to record no more.
@@ -59,8 +61,10 @@ pub(super) async fn record(setting: Arc<Setting>, hands: Arc<Hands>, facts: mpsc
     // Where it last had to begin anew, and in which place.
     let mut anew: Option<Recording> = None;
     let mut closed_since: Option<Instant> = None;
+    let mut failing_since: Option<Instant> = None;
     loop {
         let Some(recording) = *wanted.borrow_and_update() else {
+            failing_since = None;
             if wanted.changed().await.is_err() {
                 return;
             }
@@ -71,7 +75,10 @@ pub(super) async fn record(setting: Arc<Setting>, hands: Arc<Hands>, facts: mpsc
         let end = {
             let _open = hands.following.acquire().await;
             match Session::begin(&setting, &hands, &store, recording, is_anew).await {
-                Ok(mut session) => session.go_on(&facts, &mut wanted).await,
+                Ok(mut session) => {
+                    failing_since = None;
+                    session.go_on(&facts, &mut wanted).await
+                }
                 Err(end) => end,
             }
         };
@@ -96,7 +103,8 @@ pub(super) async fn record(setting: Arc<Setting>, hands: Arc<Hands>, facts: mpsc
         if facts.send(Fact::Recorded(told)).await.is_err() {
             return;
         }
-        let _ = tokio::time::timeout(AGAIN_AFTER, wanted.changed()).await;
+        let delay = (failing_since.get_or_insert_with(Instant::now).elapsed() / 30).clamp(AGAIN_AFTER, MAX_START_DELAY);
+        let _ = tokio::time::timeout(delay, wanted.changed()).await;
     }
 }
 
