@@ -86,8 +86,13 @@ impl Namespace {
         Ok(Door { name: self.name.clone(), file })
     }
 
+    /// Sends SIGKILL to every process inside, and returns how many there were.
+    pub fn kill_all(&self) -> Result<usize, NetworkError> {
+        kill_all(&self.name)
+    }
+
     /// Runs `ip` with this namespace as its world.
-    pub(crate) fn ip(&self, arguments: &[&str]) -> Result<(), NetworkError> {
+    pub fn ip(&self, arguments: &[&str]) -> Result<(), NetworkError> {
         run(&[&["ip", "-n", &self.name], arguments].concat(), "")
     }
 
@@ -154,17 +159,23 @@ fn is_stale(name: &str, alive: impl Fn(u32) -> bool) -> bool {
 
 /// Kills what runs inside, then deletes.
 fn remove(name: &str) -> Result<(), NetworkError> {
+    kill_all(name)?;
+    run(&["ip", "netns", "del", name], "")
+}
+
+fn kill_all(name: &str) -> Result<usize, NetworkError> {
     let mut pids = Command::new("ip");
     let output = pids.args(["netns", "pids", name]).stdin(Stdio::null()).output();
     let output = output.map_err(|source| NetworkError::Missing { command: "ip netns pids".into(), source })?;
     let inside = String::from_utf8_lossy(&output.stdout).lines().filter_map(|line| line.trim().parse().ok()).collect();
     let inside: Vec<i32> = inside;
     let myself = i32::try_from(std::process::id()).ok();
-    for pid in inside.into_iter().filter(|pid| Some(*pid) != myself).filter_map(Pid::from_raw) {
+    let others: Vec<Pid> = inside.into_iter().filter(|pid| Some(*pid) != myself).filter_map(Pid::from_raw).collect();
+    for &pid in &others {
         // It may have ended by itself since.
         let _ = kill_process(pid, Signal::KILL);
     }
-    run(&["ip", "netns", "del", name], "")
+    Ok(others.len())
 }
 
 fn run(command: &[&str], input: &str) -> Result<(), NetworkError> {

@@ -31,6 +31,7 @@ pub struct Network {
     machines: Vec<Namespace>,
     hub: Namespace,
     cuts: Mutex<BTreeSet<Cut>>,
+    id: u32,
 }
 
 impl Network {
@@ -56,19 +57,30 @@ impl Network {
         hub.ip(&["link", "add", "wire", "type", "bridge"])?;
         hub.ip(&["link", "set", "wire", "up"])?;
         hub.ip(&["addr", "add", &format!("{}/24", hub.address()), "dev", "wire"])?;
-        let mut all = Self { machines: Vec::new(), hub, cuts: Mutex::default() };
+        let mut all = Self { machines: Vec::new(), hub, cuts: Mutex::default(), id: network };
         for number in 1..=machines {
-            let machine = Namespace::new(&format!("{network}-n{number}"), address(number))?;
-            let plug = format!("n{number}");
-            // Run inside the hub, with the peer named into the machine: neither end is ever outside.
-            all.hub.ip(&["link", "add", &plug, "type", "veth", "peer", "name", "eth0", "netns", machine.name()])?;
-            all.hub.ip(&["link", "set", &plug, "master", "wire", "up"])?;
-            machine.ip(&["addr", "add", &format!("{}/24", machine.address()), "dev", "eth0"])?;
-            machine.ip(&["link", "set", "eth0", "up"])?;
-            machine.ip(&["route", "add", "default", "via", &all.hub.address().to_string()])?;
+            let machine = all.attach(number)?;
             all.machines.push(machine);
         }
         Ok(all)
+    }
+
+    /// Connects another machine at `10.77.0.number`, which must be unused. The caller owns it: dropping it removes it,
+    /// and [`Network::node`] and the `cut` methods do not accept its number.
+    ///
+    /// # Errors
+    ///
+    /// The number is in use, or `ip` fails.
+    pub fn attach(&self, number: u8) -> Result<Namespace, NetworkError> {
+        let machine = Namespace::new(&format!("{}-n{number}", self.id), address(number))?;
+        let plug = format!("n{number}");
+        // Run inside the hub, with the peer named into the machine: neither end is ever outside.
+        self.hub.ip(&["link", "add", &plug, "type", "veth", "peer", "name", "eth0", "netns", machine.name()])?;
+        self.hub.ip(&["link", "set", &plug, "master", "wire", "up"])?;
+        machine.ip(&["addr", "add", &format!("{}/24", machine.address()), "dev", "eth0"])?;
+        machine.ip(&["link", "set", "eth0", "up"])?;
+        machine.ip(&["route", "add", "default", "via", &self.hub.address().to_string()])?;
+        Ok(machine)
     }
 
     /// Machine `number`, from 1; [`Network::HUB`] is the hub, where clients and stores of the owner's may run.
