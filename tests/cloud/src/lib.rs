@@ -1,1 +1,41 @@
-//! An emulated AWS region.
+//! An emulated AWS region whose instances are network namespaces running real processes.
+//!
+//! [`Cloud`] is the driver and knows nothing about e2d: moto stores groups, launch templates, hooks and tags, versitygw
+//! stores objects, and a gateway in front of both adds the AWS rules that they lack. [`Cluster`] runs e2d on it, under a
+//! client that records every acknowledged write. See `docs/test-cloud.md`.
+
+mod api;
+mod autoscaling;
+mod cloud;
+mod cluster;
+mod ec2;
+mod gateway;
+mod host;
+mod iam;
+mod imds;
+mod instance;
+mod moto;
+mod query;
+mod refresh;
+mod s3;
+mod state;
+mod writer;
+mod xml;
+
+pub use cloud::{Cloud, LAUNCH_HOOK, TERMINATION_HOOK};
+pub use cluster::{Cluster, FLAGS, GROUP, e2d_command, e2d_image};
+pub use host::{Host, Image};
+pub use instance::{HookResult, Instance, InstanceState, Lifecycle};
+pub use state::{Conditions, Requests};
+pub use xml::Element;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+/// Deadline of every wait. Shorter than e2d's `--health-check-timeout` and the hook timeouts, so that neither can make a
+/// test pass.
+pub const TIMEOUT: Duration = Duration::from_mins(3);
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

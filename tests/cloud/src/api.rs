@@ -1,0 +1,129 @@
+//! Dispatches EC2 and Auto Scaling calls, and mirrors moto's instances after each change.
+
+use crate::moto::Moto;
+use crate::query::Query;
+use crate::state::{REGION, Scope, State};
+use crate::{Cloud, Element, Instance, InstanceState, Lifecycle, autoscaling, ec2, lock, refresh};
+use anyhow::{Context as _, Result};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use std::sync::{Mutex, Weak};
+
+const GROUP_TAG: &str = "aws:autoscaling:groupName";
+
+/// Lock `moto` before `state`, and never hold `state` across a call to moto: IMDS and S3 requests need it.
+pub(crate) struct Api {
+    pub(crate) moto: Mutex<Moto>,
+    pub(crate) state: Mutex<State>,
+}
+
+impl Api {
+    pub(crate) fn call(&self, scope: &Scope, query: &Query) -> Result<Element> {
+        let moto = &mut *lock(&self.moto);
+        match query.get("Action") {
+            "DescribeInstances" => {
+                let response = moto.call(&ec2::in_any_state(query))?;
+                ec2::describe_instances(&lock(&self.state), scope, query, response)
+            }
+            "DescribeAutoScalingGroups" => {
+                let response = moto.call(&query.unpaged())?;
+                Ok(autoscaling::describe_groups(&lock(&self.state), scope, query, response))
+            }
+            "DescribeAutoScalingInstances" => Ok(autoscaling::describe_instances(&lock(&self.state), scope, query)),
+            "CompleteLifecycleAction" | "RecordLifecycleActionHeartbeat" => {
+                autoscaling::update_action(&mut lock(&self.state), query)
+            }
+            "StartInstanceRefresh" => refresh::start(&mut lock(&self.state), query),
+            "DescribeInstanceRefreshes" => Ok(refresh::describe(&lock(&self.state), query)),
+            action if action.starts_with("Describe") => moto.call(query),
+            _ => self.change(moto, query),
+        }
+    }
+
+    /// Advances hook timeouts and instance refreshes.
+    pub(crate) fn tick(&self) -> Result<()> {
+        let moto = &mut *lock(&self.moto);
+        let mut state = lock(&self.state);
+        let State { instances, refreshes, .. } = &mut *state;
+        instances.iter_mut().for_each(Instance::advance);
+        let abandoned = instances.iter().filter(|instance| instance.abandoned && instance.is_active());
+        let mut changes: Vec<Query> = abandoned.map(|instance| autoscaling::terminate(&instance.id, false)).collect();
+        changes.extend(refreshes.iter_mut().flat_map(|refresh| refresh.step(instances)));
+        drop(state);
+        changes.iter().try_for_each(|query| self.change(moto, query).map(drop))
+    }
+
+    /// Records the failure of a background thread.
+    pub(crate) fn report(&self, result: Result<()>) {
+        if let Err(error) = result {
+            lock(&self.state).failure.get_or_insert_with(|| format!("{error:#}"));
+        }
+    }
+
+    fn change(&self, moto: &mut Moto, query: &Query) -> Result<Element> {
+        let response = moto.call(query)?;
+        ec2::change_power(&mut lock(&self.state), query)?;
+        let all = moto.call(&Query::new("ec2:DescribeInstances", &[]))?;
+        for item in all.list("reservationSet").iter().flat_map(|reservation| reservation.list("instancesSet")) {
+            let known = lock(&self.state).instance(item.text("instanceId")).ok().cloned();
+            match (known, item.text("instanceState/name")) {
+                (None, "running") => self.launch(moto, item)?,
+                (Some(instance), "terminated") if instance.is_active() => self.scale_in(moto, &instance)?,
+                _ => {}
+            }
+        }
+        Ok(response)
+    }
+
+    fn scale_in(&self, moto: &mut Moto, instance: &Instance) -> Result<()> {
+        // moto drops the tag when it detaches an instance; on AWS it stays during the hook.
+        let tag = [("ResourceId.1", &*instance.id), ("Tag.1.Key", GROUP_TAG), ("Tag.1.Value", &instance.group)];
+        moto.call(&Query::new("ec2:CreateTags", &tag))?;
+        let actions = autoscaling::actions(moto, &instance.group, autoscaling::TERMINATING)?;
+        let mut state = lock(&self.state);
+        let instance = state.instance(&instance.id)?;
+        (instance.lifecycle, instance.actions) = (Lifecycle::TerminatingWait, actions);
+        instance.advance();
+        Ok(())
+    }
+
+    fn launch(&self, moto: &mut Moto, item: &Element) -> Result<()> {
+        let id = item.text("instanceId");
+        let tag = item.list("tagSet").iter().find(|tag| tag.text("key") == GROUP_TAG);
+        let group = tag.map_or("", |tag| tag.text("value"));
+        let actions = autoscaling::actions(moto, group, autoscaling::LAUNCHING)?;
+        let zones = autoscaling::zones(moto, group)?;
+        let attribute = Query::new("ec2:DescribeInstanceAttribute", &[("InstanceId", id), ("Attribute", "userData")]);
+        let user_data = BASE64_STANDARD.decode(moto.call(&attribute)?.text("userData/value")).ok();
+
+        let mut state = lock(&self.state);
+        let Scope { account, region } = state.conditions.scope();
+        // moto puts a whole batch in one random zone; AWS balances them.
+        let peers = || state.instances.iter().filter(|peer| peer.group == group && peer.is_active());
+        let zones = zones.iter().map(|zone| zone.replace(REGION, &region));
+        let zone = zones.min_by_key(|zone| peers().filter(|peer| peer.zone == *zone).count());
+        let mut instance = Instance {
+            id: id.into(),
+            group: group.into(),
+            address: Cloud::address(state.instances.len())?,
+            zone: zone.unwrap_or_else(|| item.text("placement/availabilityZone").into()),
+            state: InstanceState::Running,
+            lifecycle: Lifecycle::PendingWait,
+            hook_results: Vec::new(),
+            booted: None,
+            exit: None,
+            account,
+            region,
+            launch_time: state.conditions.launch_time(),
+            user_data: user_data.context("user data is not base64")?,
+            listed: !state.conditions.launch_unlisted,
+            abandoned: false,
+            skip_os_shutdown: false,
+            interruption: None,
+            actions,
+            host: Weak::new(),
+        };
+        instance.advance();
+        state.instances.push(instance);
+        Ok(())
+    }
+}

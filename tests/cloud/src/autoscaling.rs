@@ -1,0 +1,99 @@
+//! Auto Scaling calls that depend on lifecycle hooks, which moto stores but ignores.
+
+use crate::instance::Action;
+use crate::moto::Moto;
+use crate::query::{ApiError, Query};
+use crate::state::{Scope, State};
+use crate::{Element, HookResult, Instance, InstanceState};
+use anyhow::{Result, bail};
+use std::time::{Duration, Instant};
+
+pub(crate) const LAUNCHING: &str = "autoscaling:EC2_INSTANCE_LAUNCHING";
+pub(crate) const TERMINATING: &str = "autoscaling:EC2_INSTANCE_TERMINATING";
+pub(crate) const GROUP_NAME: &str = "AutoScalingGroupName";
+
+pub(crate) fn terminate(id: &str, decrement: bool) -> Query {
+    let params = [("InstanceId", id), ("ShouldDecrementDesiredCapacity", &decrement.to_string())];
+    Query::new("autoscaling:TerminateInstanceInAutoScalingGroup", &params)
+}
+
+pub(crate) fn set_capacity(group: &str, capacity: usize) -> Query {
+    Query::new("autoscaling:SetDesiredCapacity", &[(GROUP_NAME, group), ("DesiredCapacity", &capacity.to_string())])
+}
+
+/// The lifecycle actions that a transition starts.
+pub(crate) fn actions(moto: &mut Moto, group: &str, transition: &str) -> Result<Vec<Action>> {
+    let response = moto.call(&Query::new("autoscaling:DescribeLifecycleHooks", &[(GROUP_NAME, group)]))?;
+    let hooks = response.list("DescribeLifecycleHooksResult/LifecycleHooks").iter();
+    let action = |hook: &Element| {
+        Ok(Action {
+            hook: hook.text("LifecycleHookName").into(),
+            timeout: Duration::from_secs(hook.text("HeartbeatTimeout").parse()?),
+            heartbeat: Instant::now(),
+            abandons_on_timeout: hook.text("DefaultResult") == "ABANDON",
+        })
+    };
+    hooks.filter(|hook| hook.text("LifecycleTransition") == transition).map(action).collect()
+}
+
+pub(crate) fn zones(moto: &mut Moto, name: &str) -> Result<Vec<String>> {
+    let response = moto.call(&Query::new("autoscaling:DescribeAutoScalingGroups", &[]))?;
+    let groups = response.list("DescribeAutoScalingGroupsResult/AutoScalingGroups").iter();
+    let zones = groups.filter(|group| group.text(GROUP_NAME) == name).flat_map(|group| group.list("AvailabilityZones"));
+    Ok(zones.map(|zone| zone.text.clone()).collect())
+}
+
+fn member(instance: &Instance) -> Option<Element> {
+    let fields = [
+        ("InstanceId", &*instance.id),
+        (GROUP_NAME, &instance.group),
+        ("AvailabilityZone", &instance.zone),
+        ("LifecycleState", instance.lifecycle.name()),
+        ("HealthStatus", "Healthy"),
+        ("ProtectedFromScaleIn", "false"),
+    ];
+    (!instance.group.is_empty() && instance.state != InstanceState::Terminated).then(|| Element::new("member", &fields))
+}
+
+pub(crate) fn describe_groups(state: &State, scope: &Scope, query: &Query, mut response: Element) -> Element {
+    let result = response.entry("DescribeAutoScalingGroupsResult");
+    let groups = &mut result.entry("AutoScalingGroups").children;
+    for group in &mut *groups {
+        let instances = state.visible(scope).filter(|instance| instance.group == group.text(GROUP_NAME));
+        group.entry("Instances").children = instances.filter_map(member).collect();
+    }
+    if let Some(token) = query.page(groups, state.conditions.page_size) {
+        result.set("NextToken", &token);
+    }
+    response
+}
+
+pub(crate) fn describe_instances(state: &State, scope: &Scope, query: &Query) -> Element {
+    let ids = query.list("InstanceIds.member");
+    let instances = state.visible(scope).filter(|instance| ids.is_empty() || ids.contains(&&*instance.id));
+    let mut members = instances.filter_map(member).collect();
+    let mut response = query.response(&[]);
+    let result = response.entry("DescribeAutoScalingInstancesResult");
+    if let Some(token) = query.page(&mut members, state.conditions.page_size) {
+        result.set("NextToken", &token);
+    }
+    result.entry("AutoScalingInstances").children = members;
+    response
+}
+
+/// Handles `CompleteLifecycleAction` and `RecordLifecycleActionHeartbeat`.
+pub(crate) fn update_action(state: &mut State, query: &Query) -> Result<Element> {
+    let id = query.get("InstanceId");
+    let missing = || ApiError::validation(&format!("No active Lifecycle Action found with instance ID {id}"));
+    let instance = state.instance(id).ok().filter(|instance| instance.group == query.get(GROUP_NAME));
+    let instance = instance.ok_or_else(missing)?;
+    let index = instance.actions.iter().position(|action| action.hook == query.get("LifecycleHookName"));
+    let index = index.ok_or_else(missing)?;
+    match (query.get("Action"), query.get("LifecycleActionResult")) {
+        ("RecordLifecycleActionHeartbeat", _) => instance.actions[index].heartbeat = Instant::now(),
+        (_, "CONTINUE") => instance.finish_action(index, HookResult::Continue),
+        (_, "ABANDON") => instance.finish_action(index, HookResult::Abandon),
+        _ => bail!(ApiError::validation("LifecycleActionResult must be CONTINUE or ABANDON")),
+    }
+    Ok(query.response(&[]))
+}

@@ -1,0 +1,258 @@
+//! A three-node e2d cluster in the test cloud, and the checks that tests and benchmarks share.
+
+use crate::writer::{Ack, History, PREFIX, Writer, connect};
+use crate::{Cloud, Host, Image, Instance, Lifecycle, TIMEOUT, lock};
+use anyhow::{Context as _, Result, bail, ensure};
+use camino::{Utf8Path, Utf8PathBuf};
+use e2d_testkit::{EtcdVersion, LogGate, Parts, Scratch, wait_for};
+use etcd_client::{Client, GetOptions, KeyValue};
+use serde_json::Value;
+use std::collections::BTreeSet;
+use std::process::{Command, Output};
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// Name of the Auto Scaling group.
+pub const GROUP: &str = "etcd";
+/// Flags of `e2d run`; everything else is at its default. Discovery is last, so that it can be replaced.
+pub const FLAGS: [&str; 4] = [
+    "--insecure",
+    "--required-cluster-size=3",
+    "--snapshot-url=s3://store/etcd/",
+    "--peer-discovery=aws-autoscaling-group",
+];
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A command that runs an e2d binary on an instance, with etcd in `PATH` and the instance id as the host name.
+pub fn e2d_command(host: &Host, binary: &Utf8Path) -> Result<Command> {
+    let etcd = Parts::locate()?.etcd(EtcdVersion::of_long_stories()?)?;
+    let mut command = host.command("unshare");
+    command.args(["--uts", "sh", "-c", r#"hostname "$0" && exec "$@""#, &host.id]).arg(binary.canonicalize()?);
+    command.env("PATH", format!("{etcd}:{}", std::env::var("PATH")?)).env("E2D_DATA_DIR", host.disk.join("data"));
+    Ok(command)
+}
+
+/// An image that runs `e2d run` with these flags.
+#[must_use]
+pub fn e2d_image(flags: &[&str]) -> Image {
+    let flags: Vec<String> = flags.iter().map(|&flag| flag.into()).collect();
+    Box::new(move |host| {
+        let mut command = e2d_command(host, &Parts::e2d()?)?;
+        command.arg("run").args(&flags);
+        Ok(command)
+    })
+}
+
+/// The group [`GROUP`] in three zones. Logs are kept unless [`Cluster::finish`] succeeds.
+pub struct Cluster {
+    writer: Option<Writer>,
+    history: Arc<Mutex<History>>,
+    /// The region it runs in.
+    pub cloud: Cloud,
+    scratch: Scratch,
+}
+
+impl Cluster {
+    /// An empty group without hooks or writer.
+    pub fn with_image(name: &str, image: Image) -> Result<Self> {
+        let scratch = Scratch::new(name)?;
+        let cloud = Cloud::start(&scratch, image)?;
+        cloud.create_group(GROUP, &["us-east-1a", "us-east-1b", "us-east-1c"], &[])?;
+        Ok(Self { writer: None, history: Arc::default(), cloud, scratch })
+    }
+
+    /// An empty group with both hooks, whose instances run e2d with [`FLAGS`].
+    pub fn new(name: &str) -> Result<Self> {
+        let cluster = Self::with_image(name, e2d_image(&FLAGS))?;
+        cluster.cloud.add_hooks(GROUP, Duration::from_mins(10))?;
+        Ok(cluster)
+    }
+
+    /// Starts the writer, scales to three, and waits for a backup. Returns the voters, leader first.
+    pub fn bootstrap(&mut self) -> Result<Vec<Instance>> {
+        self.start_writer(20)?;
+        self.cloud.set_capacity(GROUP, 3)?;
+        self.wait_settled()
+    }
+
+    /// Starts the writer, or changes its rate.
+    pub fn start_writer(&mut self, per_second: u32) -> Result<()> {
+        self.writer = Some(Writer::start(&self.cloud, self.history.clone(), Duration::from_secs(1) / per_second)?);
+        Ok(())
+    }
+
+    /// Stops the writer. Its acknowledgements are kept.
+    pub fn stop_writer(&mut self) {
+        self.writer = None;
+    }
+
+    /// Directory of logs and disks.
+    #[must_use]
+    pub fn directory(&self) -> &Utf8Path {
+        self.scratch.path()
+    }
+
+    /// Directory that holds the cluster's S3 objects.
+    #[must_use]
+    pub fn store(&self) -> Utf8PathBuf {
+        self.directory().join("s3/store/etcd")
+    }
+
+    /// The lineage object.
+    pub fn lineage(&self) -> Result<Value> {
+        Ok(serde_json::from_slice(&fs_err::read(self.store().join("lineage"))?)?)
+    }
+
+    /// Fails unless the lineage is in this epoch.
+    pub fn check_epoch(&self, epoch: u64) -> Result<()> {
+        let lineage = self.lineage()?;
+        ensure!(lineage["epoch"] == epoch, "expected epoch {epoch}: {lineage}");
+        Ok(())
+    }
+
+    /// Output of an instance's main process, over all boots.
+    pub fn log(&self, instance: &Instance) -> Result<String> {
+        Ok(fs_err::read_to_string(self.directory().join(format!("{}.log", instance.id)))?)
+    }
+
+    /// Runs an e2d command on an instance.
+    pub fn e2d(&self, instance: &Instance, args: &[&str]) -> Result<Output> {
+        Ok(e2d_command(&*self.cloud.host(&instance.id)?, &Parts::e2d()?)?.args(args).output()?)
+    }
+
+    /// `e2d status` of an instance, as JSON.
+    pub fn status(&self, instance: &Instance) -> Result<Value> {
+        let output = self.e2d(instance, &["status", "--output=json"])?;
+        serde_json::from_slice(&output.stdout).with_context(|| String::from_utf8_lossy(&output.stderr).into_owned())
+    }
+
+    /// Waits until one line of `e2d status` contains all of `words`.
+    pub fn wait_status(&self, instance: &Instance, words: &[&str]) -> Result<()> {
+        wait_for(TIMEOUT, &format!("{words:?} in the status of {}", instance.id), || {
+            let status = String::from_utf8(self.e2d(instance, &["status"])?.stdout)?;
+            ensure!(status.lines().any(|line| words.iter().all(|word| line.contains(word))), "{status}");
+            Ok(())
+        })
+    }
+
+    /// Sends a request to one instance's etcd.
+    pub fn etcd<T: Send>(
+        &self,
+        instance: &Instance,
+        request: impl AsyncFnOnce(&mut Client) -> Result<T, etcd_client::Error> + Send,
+    ) -> Result<T> {
+        let response = self.cloud.client().inside(|| -> Result<T> {
+            tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
+                let mut client = connect(instance.address).await?;
+                Ok(tokio::time::timeout(REQUEST_TIMEOUT, request(&mut client)).await??)
+            })
+        });
+        response?.with_context(|| format!("etcd on {}", instance.id))
+    }
+
+    /// Whether an instance answers a linearizable read.
+    #[must_use]
+    pub fn serves(&self, instance: &Instance) -> bool {
+        self.etcd(instance, async |client| client.get("probe", None).await).is_ok()
+    }
+
+    /// The voters, leader first, if exactly three running instances serve and they are one cluster's only members.
+    pub fn voters(&self) -> Result<Vec<Instance>> {
+        let mut voters = self.cloud.running()?;
+        voters.retain(|instance| instance.booted.is_some() && self.serves(instance));
+        let ids: Vec<&String> = voters.iter().map(|voter| &voter.id).collect();
+        ensure!(voters.len() == 3, "serving instances: {ids:?}");
+        let expected: BTreeSet<String> = voters.iter().map(|voter| format!("http://{}:2380", voter.address)).collect();
+        let mut leader = None;
+        for (index, voter) in voters.iter().enumerate() {
+            let (list, status) =
+                self.etcd(voter, async |client| Ok((client.member_list().await?, client.status().await?)))?;
+            let urls: BTreeSet<String> = list.members().iter().flat_map(|member| member.peer_urls().to_vec()).collect();
+            ensure!(urls == expected && !status.is_learner(), "{} has members {urls:?}", voter.id);
+            if status.header().is_some_and(|header| header.member_id() == status.leader()) {
+                leader = Some(index);
+            }
+        }
+        voters.swap(0, leader.context("no leader")?);
+        Ok(voters)
+    }
+
+    /// Waits for [`Cluster::voters`].
+    pub fn wait_voters(&self) -> Result<Vec<Instance>> {
+        wait_for(TIMEOUT, "three serving voters", || self.voters())
+    }
+
+    /// Waits for three voters, completed launch hooks, a new write, and a backup that contains it.
+    pub fn wait_settled(&self) -> Result<Vec<Instance>> {
+        let voters = self.wait_voters()?;
+        self.cloud
+            .wait_until(&self.cloud.running()?, "InService", |instance| instance.lifecycle == Lifecycle::InService)?;
+        self.wait_write(Instant::now())?;
+        let revision =
+            self.etcd(&voters[0], async |client| client.status().await)?.header().context("no header")?.revision();
+        wait_for(TIMEOUT, &format!("a backup of revision {revision}"), || {
+            let voters = self.voters()?;
+            let store = self.status(&voters[0])?["store"].take();
+            ensure!(store["reaches_revision"].as_i64() >= Some(revision), "{store}");
+            Ok(voters)
+        })
+    }
+
+    /// Waits for a write sent after `since`, and returns when the first one was acknowledged.
+    pub fn wait_write(&self, since: Instant) -> Result<Instant> {
+        wait_for(TIMEOUT, "an acknowledged write", || {
+            lock(&self.history).acks.iter().find(|ack| ack.sent >= since).map(|ack| ack.received).ok_or("none")
+        })
+    }
+
+    /// Number of acknowledged writes.
+    #[must_use]
+    pub fn acknowledged(&self) -> usize {
+        lock(&self.history).acks.len()
+    }
+
+    /// Acknowledgement times of the writes that are missing or wrong on any voter. Fails if a revision ever went back.
+    pub fn lost(&self) -> Result<Vec<Instant>> {
+        let acks = lock(&self.history).acks.clone();
+        ensure!(!acks.is_empty(), "no write was acknowledged");
+        let responses = wait_for(TIMEOUT, "three serving voters", || {
+            let read = async |client: &mut Client| client.get(PREFIX, Some(GetOptions::new().with_prefix())).await;
+            self.voters()?.iter().map(|voter| self.etcd(voter, read)).collect::<Result<Vec<_>>>()
+        })?;
+        if let Some(regression) = &lock(&self.history).regression {
+            bail!("revision went back: {regression}");
+        }
+        let intact = responses.iter().map(|response| response.kvs().iter().filter(|kv| kv.key() == kv.value()));
+        let intact: Vec<BTreeSet<&[u8]>> = intact.map(|kvs| kvs.map(KeyValue::key).collect()).collect();
+        let is_lost = |ack: &&Ack| intact.iter().any(|keys| !keys.contains(ack.key.as_bytes()));
+        Ok(acks.iter().filter(is_lost).map(|ack| ack.received).collect())
+    }
+
+    /// Waits for three voters and a new write, and fails if any acknowledged write is lost.
+    pub fn check_nothing_lost(&self) -> Result<()> {
+        self.wait_voters()?;
+        self.wait_write(Instant::now())?;
+        let lost = self.lost()?.len();
+        ensure!(lost == 0, "lost {lost} of {} acknowledged writes", self.acknowledged());
+        Ok(())
+    }
+
+    /// Stops everything and deletes the directory. Fails if a log has a panic or an error; injected faults cause warnings.
+    pub fn finish(mut self) -> Result<()> {
+        self.stop_writer();
+        let instances = self.cloud.instances()?;
+        drop(self.cloud);
+        let mut gate = LogGate::new();
+        for instance in instances {
+            let path = self.scratch.path().join(format!("{}.log", instance.id));
+            // An instance that never booted has no log.
+            for complaint in gate.scan(&path, &fs_err::read_to_string(&path).unwrap_or_default()) {
+                if complaint.level == "WARN" {
+                    gate = gate.allow(&complaint.message, "faults are injected");
+                }
+            }
+        }
+        self.scratch.passed(&gate)
+    }
+}

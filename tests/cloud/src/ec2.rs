@@ -1,0 +1,89 @@
+//! EC2 calls: moto evaluates the filters, and the emulator supplies state, address and visibility.
+
+use crate::query::{ApiError, Query};
+use crate::state::{Scope, State};
+use crate::{Element, Instance, InstanceState};
+use anyhow::{Result, bail};
+
+/// Parameter prefix of the values of the `instance-state-name` filter.
+fn state_filter(query: &Query) -> Option<String> {
+    let (name, _) = query.params.iter().find(|(_, value)| *value == "instance-state-name")?;
+    Some(format!("{}.Value", name.strip_suffix(".Name")?))
+}
+
+/// The query for moto, whose instances change state before their processes do.
+pub(crate) fn in_any_state(query: &Query) -> Query {
+    let mut query = query.unpaged();
+    if let Some(prefix) = state_filter(&query) {
+        for (n, state) in (1..).zip(["running", "stopped", "terminated"]) {
+            query.params.insert(format!("{prefix}.{n}"), state.into());
+        }
+    }
+    query
+}
+
+pub(crate) fn describe_instances(
+    state: &State,
+    scope: &Scope,
+    query: &Query,
+    mut response: Element,
+) -> Result<Element> {
+    let find = |id: &str| state.visible(scope).find(|instance| instance.id == id);
+    if let Some(id) = query.list("InstanceId").into_iter().find(|id| find(id).is_none()) {
+        bail!(ApiError::new(
+            "ec2",
+            400,
+            "InvalidInstanceID.NotFound",
+            &format!("The instance ID '{id}' does not exist")
+        ));
+    }
+    let states = state_filter(query).map(|prefix| query.list(&prefix));
+    let mut reservations = Vec::new();
+    for reservation in response.list("reservationSet") {
+        for item in reservation.list("instancesSet") {
+            let Some(instance) = find(item.text("instanceId")) else { continue };
+            if states.as_ref().is_none_or(|states| states.contains(&instance.state.name())) {
+                let fields = [("reservationId", reservation.text("reservationId")), ("ownerId", &instance.account)];
+                let mut single = Element::new("item", &fields);
+                single.entry("instancesSet").children.push(patch(item.clone(), instance));
+                reservations.push(single);
+            }
+        }
+    }
+    if let Some(token) = query.page(&mut reservations, state.conditions.page_size) {
+        response.set("nextToken", &token);
+    }
+    response.entry("reservationSet").children = reservations;
+    Ok(response)
+}
+
+fn patch(mut item: Element, instance: &Instance) -> Element {
+    // moto's random addresses must not reach a client.
+    item.remove(&["networkInterfaceSet", "privateIpAddress", "privateDnsName", "ipAddress", "dnsName"]);
+    item.set("instanceState/code", &(instance.state as u8).to_string());
+    item.set("instanceState/name", instance.state.name());
+    item.set("launchTime", &format!("{:.0}", instance.launch_time));
+    item.set("placement/availabilityZone", &instance.zone);
+    if instance.state != InstanceState::Terminated {
+        item.set("privateIpAddress", &instance.address.to_string());
+    }
+    item
+}
+
+/// Applies a start, stop or terminate call that moto has accepted. These bypass lifecycle hooks.
+pub(crate) fn change_power(state: &mut State, query: &Query) -> Result<()> {
+    let now = state.conditions.launch_time();
+    for id in query.list("InstanceId") {
+        let instance = state.instance(id)?;
+        match (query.get("Action"), instance.state) {
+            ("TerminateInstances", _) => instance.shut_down(),
+            ("StopInstances", InstanceState::Running) => instance.state = InstanceState::Stopping,
+            ("StartInstances", InstanceState::Stopped) => {
+                (instance.state, instance.launch_time) = (InstanceState::Running, now);
+            }
+            _ => continue,
+        }
+        instance.skip_os_shutdown = query.get("SkipOsShutdown") == "true";
+    }
+    Ok(())
+}

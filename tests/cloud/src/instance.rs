@@ -1,0 +1,159 @@
+//! An instance's EC2 state and Auto Scaling lifecycle.
+
+use crate::Host;
+use jiff::Timestamp;
+use std::net::Ipv4Addr;
+use std::process::ExitStatus;
+use std::sync::Weak;
+use std::time::{Duration, Instant};
+
+/// EC2 instance state, with EC2's codes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum InstanceState {
+    /// Powered on.
+    Running = 16,
+    /// Terminating; processes may still run.
+    ShuttingDown = 32,
+    /// Every process is dead.
+    Terminated = 48,
+    /// Stopping; processes may still run.
+    Stopping = 64,
+    /// Powered off, with disk and address kept.
+    Stopped = 80,
+}
+
+impl InstanceState {
+    /// Name in the EC2 API.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Running => "running",
+            Self::ShuttingDown => "shutting-down",
+            Self::Terminated => "terminated",
+            Self::Stopping => "stopping",
+            Self::Stopped => "stopped",
+        }
+    }
+}
+
+/// Auto Scaling lifecycle state.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lifecycle {
+    /// Waiting for launch hooks.
+    PendingWait,
+    /// Launched.
+    InService,
+    /// Waiting for termination hooks.
+    TerminatingWait,
+    /// Past the termination hooks.
+    TerminatingProceed,
+}
+
+impl Lifecycle {
+    /// Name in the Auto Scaling API.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::PendingWait => "Pending:Wait",
+            Self::InService => "InService",
+            Self::TerminatingWait => "Terminating:Wait",
+            Self::TerminatingProceed => "Terminating:Proceed",
+        }
+    }
+
+    pub(crate) fn is_terminating(self) -> bool {
+        matches!(self, Self::TerminatingWait | Self::TerminatingProceed)
+    }
+}
+
+/// Outcome of a lifecycle action.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum HookResult {
+    /// Completed with `CONTINUE`.
+    Continue,
+    /// Completed with `ABANDON`.
+    Abandon,
+    /// The heartbeat timeout expired.
+    TimedOut,
+}
+
+/// A lifecycle action that an instance is waiting for.
+#[derive(Clone, Debug)]
+pub(crate) struct Action {
+    pub(crate) hook: String,
+    pub(crate) timeout: Duration,
+    pub(crate) heartbeat: Instant,
+    pub(crate) abandons_on_timeout: bool,
+}
+
+/// An EC2 instance.
+#[derive(Clone, Debug)]
+pub struct Instance {
+    /// Instance id.
+    pub id: String,
+    /// Auto Scaling group; empty for a standalone instance.
+    pub group: String,
+    /// Private IP address.
+    pub address: Ipv4Addr,
+    /// Availability zone.
+    pub zone: String,
+    /// EC2 state.
+    pub state: InstanceState,
+    /// Auto Scaling state.
+    pub lifecycle: Lifecycle,
+    /// Finished lifecycle actions, by hook name.
+    pub hook_results: Vec<(String, HookResult)>,
+    /// Start time of the main process, while the instance is powered on.
+    pub booted: Option<Instant>,
+    /// Exit status of the main process, unless it is running or was killed by a power-off.
+    pub exit: Option<ExitStatus>,
+    pub(crate) account: String,
+    pub(crate) region: String,
+    pub(crate) launch_time: Timestamp,
+    pub(crate) user_data: Vec<u8>,
+    pub(crate) listed: bool,
+    pub(crate) abandoned: bool,
+    pub(crate) skip_os_shutdown: bool,
+    pub(crate) interruption: Option<Timestamp>,
+    pub(crate) actions: Vec<Action>,
+    pub(crate) host: Weak<Host>,
+}
+
+impl Instance {
+    /// Whether termination has not begun.
+    pub(crate) fn is_active(&self) -> bool {
+        !self.lifecycle.is_terminating()
+            && !matches!(self.state, InstanceState::ShuttingDown | InstanceState::Terminated)
+    }
+
+    pub(crate) fn shut_down(&mut self) {
+        if self.state != InstanceState::Terminated {
+            self.state = InstanceState::ShuttingDown;
+        }
+        self.actions.clear();
+    }
+
+    pub(crate) fn finish_action(&mut self, index: usize, result: HookResult) {
+        let action = self.actions.remove(index);
+        if result == HookResult::Abandon || (result == HookResult::TimedOut && action.abandons_on_timeout) {
+            self.abandoned = true;
+            self.actions.clear();
+        }
+        self.hook_results.push((action.hook, result));
+        self.advance();
+    }
+
+    /// Expires lifecycle actions, and leaves a wait state once none is left.
+    pub(crate) fn advance(&mut self) {
+        if let Some(index) = self.actions.iter().position(|action| action.heartbeat.elapsed() > action.timeout) {
+            self.finish_action(index, HookResult::TimedOut);
+        } else if self.actions.is_empty() {
+            if self.lifecycle == Lifecycle::PendingWait && !self.abandoned {
+                self.lifecycle = Lifecycle::InService;
+            } else if self.lifecycle == Lifecycle::TerminatingWait {
+                self.lifecycle = Lifecycle::TerminatingProceed;
+                self.shut_down();
+            }
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! The state that the emulator keeps beside moto's.
+
+use crate::Instance;
+use crate::refresh::Refresh;
+use anyhow::{Context as _, Result};
+use jiff::Timestamp;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// moto's default account.
+const ACCOUNT: &str = "123456789012";
+/// Region of the bucket and of everything in moto.
+pub(crate) const REGION: &str = "us-east-1";
+
+/// Injected faults and settings. Request faults apply only to requests from instances.
+#[derive(Clone, Debug, Default)]
+pub struct Conditions {
+    /// Services whose requests hang: `ec2`, `autoscaling`, `s3` or `imds`.
+    pub outages: Vec<&'static str>,
+    /// Throttle every nth EC2 or Auto Scaling request of each instance.
+    pub throttle_every: Option<u64>,
+    /// Maximum number of items in a `Describe` response.
+    pub page_size: Option<usize>,
+    /// IAM policy of the instance role; `None` allows everything.
+    pub policy: Option<Value>,
+    /// IAM action that is denied regardless of the policy.
+    pub denied_action: Option<String>,
+    /// Cut the power instead of sending SIGTERM.
+    pub skip_os_shutdown: bool,
+    /// Leave new instances out of `Describe` responses.
+    pub launch_unlisted: bool,
+    /// Offset added to the launch time of new instances.
+    pub launch_time_offset: Duration,
+    /// Account of new instances, if not the default.
+    pub account: Option<&'static str>,
+    /// Region of new instances, if not the default.
+    pub region: Option<&'static str>,
+}
+
+impl Conditions {
+    pub(crate) fn scope(&self) -> Scope {
+        Scope { account: self.account.unwrap_or(ACCOUNT).into(), region: self.region.unwrap_or(REGION).into() }
+    }
+
+    pub(crate) fn launch_time(&self) -> Timestamp {
+        Timestamp::now() + self.launch_time_offset
+    }
+}
+
+/// Statistics of the requests from instances.
+#[derive(Clone, Debug, Default)]
+pub struct Requests {
+    /// Requests by `service:Operation`.
+    pub counts: BTreeMap<String, u64>,
+    /// Denied requests, as `action on resource`.
+    pub denied: BTreeSet<String>,
+    /// Throttled requests.
+    pub throttled: u64,
+    /// Requests for a page after the first.
+    pub paged: u64,
+}
+
+/// Account and region of a request.
+pub(crate) struct Scope {
+    pub(crate) account: String,
+    pub(crate) region: String,
+}
+
+#[derive(Default)]
+pub(crate) struct State {
+    /// In launch order; never removed.
+    pub(crate) instances: Vec<Instance>,
+    pub(crate) refreshes: Vec<Refresh>,
+    pub(crate) conditions: Conditions,
+    pub(crate) requests: Requests,
+    /// Throttleable requests by instance id.
+    pub(crate) calls: BTreeMap<String, u64>,
+    /// First failure of a background thread.
+    pub(crate) failure: Option<String>,
+    pub(crate) closed: bool,
+}
+
+impl State {
+    pub(crate) fn instance(&mut self, id: &str) -> Result<&mut Instance> {
+        self.instances.iter_mut().find(|instance| instance.id == id).with_context(|| format!("no instance {id}"))
+    }
+
+    pub(crate) fn visible(&self, scope: &Scope) -> impl Iterator<Item = &Instance> {
+        self.instances.iter().filter(|i| i.listed && i.account == scope.account && i.region == scope.region)
+    }
+}
