@@ -16,5 +16,6 @@ pub mod restore;
 pub mod scrape;
 pub mod scratch;
 pub mod socket;
+pub mod stall;
 mod tool;
 pub mod version;

@@ -28,6 +28,8 @@ pub struct Metrics {
     pub is_learner: Option<bool>,
     /// The raft index that it has applied.
     pub applied: Option<u64>,
+    /// The raft index that it knows to be committed.
+    pub committed: Option<u64>,
     /// The revision of its keyspace.
     pub revision: Option<Revision>,
     /// How often it saw the leader change since it runs.
@@ -182,6 +184,7 @@ fn parse(text: &str) -> Metrics {
             "etcd_server_has_leader" => found.has_leader = is_set,
             "etcd_server_is_leader" => found.is_leader = is_set,
             "etcd_server_is_learner" => found.is_learner = is_set,
+            "etcd_server_proposals_committed_total" => found.committed = Some(whole),
             "etcd_server_proposals_applied_total" => found.applied = Some(whole),
             "etcd_debugging_mvcc_current_revision" => found.revision = Some(Revision(value.max(0.0) as i64)),
             "etcd_server_leader_changes_seen_total" => found.leader_changes = whole,
