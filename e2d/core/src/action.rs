@@ -165,6 +165,8 @@ pub enum StopReason {
     Differs,
     /// Its epoch is to end, by order.
     Sealing(Epoch),
+    /// It makes no progress, while the other voters are healthy.
+    Hung,
 }
 
 /// Why e2d ends with exit code 78.
@@ -268,7 +270,7 @@ impl Action {
             | Self::Defragment { .. }
             | Self::LiftAlarm { .. }
             | Self::Prune
-            | Self::Stop { why: StopReason::Differs } => true,
+            | Self::Stop { why: StopReason::Differs | StopReason::Hung } => true,
             Self::Remember(state) => match state.phase {
                 Phase::Abandoned => true,
                 // A vow, and a founder's promise: without a store they are what a birth is made of.
@@ -411,6 +413,7 @@ impl fmt::Display for StopReason {
             Self::Differs => {
                 f.write_str("it leads, and a majority of the others agrees on something else than it holds")
             }
+            Self::Hung => f.write_str("it is hung, and all other voters are healthy"),
             Self::Sealing(epoch) => write!(f, "epoch {epoch} is to end, by order"),
             Self::Cloned(addr) => write!(f, "another machine, at {addr}, runs a copy of this disk"),
         }

@@ -6,7 +6,9 @@ use crate::id::{BootId, MemberId, NodeId, Revision};
 use crate::interview::{Interview, Testimony};
 use crate::lineage::{Lineage, LineageState};
 use crate::memory::{Identity, Phase, Recall, State};
-use crate::observe::{DataDir, Defragmented, Failure, Member, Peer, Process, Seen, StoreView, Trouble, Upkeep, World};
+use crate::observe::{
+    Crashes, DataDir, Defragmented, ExitCause, Failure, Member, Peer, Process, Seen, StoreView, Trouble, Upkeep, World,
+};
 use crate::time::Moment;
 use crate::word::Word;
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,6 +19,8 @@ use std::time::Duration;
 const SPONSORED: usize = 16;
 /// For how long etcd must have run for earlier failures to start it to be forgotten.
 const ENDURED: Duration = Duration::from_secs(30);
+/// How long etcd must run before its earlier crashes are forgotten. Damage may only show at a periodic check.
+const STABLE: Duration = Duration::from_mins(10);
 
 impl World {
     /// Gossip holds a node alive, or dead, at an address; `heard_at` is when a packet of its own last
@@ -179,6 +183,8 @@ impl World {
         self.identity = Some(identity);
         self.state = State::default();
         self.recall.members.clear();
+        let on_probation = self.crashes.on_probation || self.recall.resync.is_some();
+        self.crashes = Crashes { on_probation, ..Crashes::default() };
         // Gossip begins anew under the new id: nobody has been heard by it, and nobody else can have it.
         self.peers.clear();
         self.copies.clear();
@@ -247,10 +253,24 @@ impl World {
 
     /// etcd runs no more.
     pub fn exited(&mut self, process: Process) {
+        // A joining member that cannot reach its peers exits too, before it has any data.
+        if let Process::Exited { cause: ExitCause::Crashed(why), .. } = &process
+            && (self.state.phase == Phase::Member || matches!(self.data, Some(DataDir::Member(_))))
+        {
+            self.crashes.exits = self.crashes.exits.saturating_add(1);
+            self.crashes.last.clone_from(why);
+        }
         self.etcd.process = process;
         (self.etcd.status, self.etcd.members, self.etcd.read_at) = (None, None, None);
         (self.etcd.hash, self.etcd.marked) = (None, None);
         self.etcd.space = None;
+    }
+
+    /// Records that a hung etcd was killed.
+    pub fn hung(&mut self) {
+        self.crashes.hangs = self.crashes.hangs.saturating_add(1);
+        self.crashes.last = format!("no progress for {} s", self.etcd.stalled.as_secs());
+        self.etcd.stalled = Duration::ZERO;
     }
 
     /// A restore has written so many bytes; `None`: none goes on any more.
@@ -274,6 +294,11 @@ impl World {
         let runs = matches!(self.etcd.process, Process::Running { since, .. } if self.now.since(since) >= ENDURED);
         if runs && self.status().is_some() {
             self.failures.remove(&Kind::Start);
+        }
+        if self.serves()
+            && matches!(self.etcd.process, Process::Running { since, .. } if self.now.since(since) >= STABLE)
+        {
+            self.crashes = Crashes::default();
         }
     }
 

@@ -5,12 +5,14 @@
 //! keeps it so.
 
 pub mod action;
+pub mod cloud;
 pub mod ending;
 pub mod growth;
 pub mod hold;
 pub mod id;
 pub mod ingest;
 pub mod interview;
+pub mod lifecycle;
 pub mod lineage;
 pub mod memory;
 pub mod observe;

@@ -4,6 +4,7 @@
 //! that no two writes are ever equal. Copies of it travel by gossip; the higher `seq` is the newer.
 //! When it may be changed is decided in [`crate::plan`]; here is what it says and how it is written.
 
+use crate::cloud::LaunchInfo;
 use crate::ending::Ending;
 use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::raftid;
@@ -123,6 +124,9 @@ pub struct Recorded {
     /// The cloud's name of the machine, where there is a cloud.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<String>,
+    /// Where and when that instance was launched. Without it, absence from EC2 proves nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub launch: Option<LaunchInfo>,
     /// The machine's own id.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<String>,

@@ -136,6 +136,9 @@ pub struct Recall {
     /// How far each node had come.
     #[serde(default)]
     pub heard: BTreeMap<NodeId, Heard>,
+    /// The identity that was given up to resync a crash-looping etcd. Cleared once etcd serves again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resync: Option<NodeId>,
 }
 
 impl Recall {

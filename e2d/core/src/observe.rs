@@ -3,6 +3,7 @@
 //! Nothing here decides. What was observed carries its moment; what was never observed is `None`,
 //! and no decision may take `None` for an answer.
 
+mod crashes;
 mod disk;
 mod etcd;
 mod peer;
@@ -10,15 +11,17 @@ mod policy;
 mod store;
 mod upkeep;
 
+pub use crashes::Crashes;
 pub use disk::{DataDir, DiskData};
 pub(crate) use etcd::node_in;
 pub use etcd::{Accord, Etcd, ExitCause, Gate, Member, Process, Status};
 pub use peer::Peer;
 pub use policy::{Me, Policy};
-pub use store::{ArchiveSeen, ClosedArchive, DrillSeen, Others, StoreView, Trouble, Version};
+pub use store::{ArchiveSeen, ClosedArchive, DamagedArchive, DrillSeen, Others, StoreView, Trouble, Version};
 pub use upkeep::{Defragmented, Upkeep};
 
 use crate::action::Kind;
+use crate::cloud::Cloud;
 use crate::id::{LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::interview::Interview;
 use crate::lineage::Lineage;
@@ -145,6 +148,12 @@ pub struct World {
     pub hold: Option<Hold>,
     /// Whether this process was told to stop.
     pub stopping: bool,
+    /// What EC2 reports about the other instances.
+    pub cloud: Cloud,
+    /// The notice that this instance is being terminated: when it came, and how long etcd may keep serving.
+    pub terminating: Option<Seen<Duration>>,
+    /// Recent failures of the local etcd.
+    pub crashes: Crashes,
 }
 
 impl World {
@@ -189,6 +198,9 @@ impl World {
             upkeep: Upkeep::default(),
             hold: None,
             stopping: false,
+            cloud: Cloud::default(),
+            terminating: None,
+            crashes: Crashes::default(),
         }
     }
 

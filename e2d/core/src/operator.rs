@@ -12,7 +12,7 @@ use crate::observe::{DataDir, Gate, Member, Version, World};
 use crate::plan::{adopt, birth, defrag, nonces, record, recover, restore};
 use crate::reason::Reason;
 use crate::safety::{self, Death, Evidence};
-use crate::word::Word;
+use crate::word::{Departure, Word};
 use std::time::Duration;
 
 /// Why an order is not carried out. Nothing was changed.
@@ -265,8 +265,12 @@ pub fn heir(world: &World) -> Result<MemberId, Refused> {
     };
     // While nobody is served, all that are gated stop at once to open, and who has opened may still load.
     let is_gated = world.runs() == Some(Gate::Gated);
-    let stays = |member: &&Member| !is_gated || told(member).is_some_and(Word::serves_clients);
+    let stays = |member: &&Member| {
+        let is_stopping = told(member).is_some_and(|word| word.departure == Departure::Stopping);
+        !is_stopping && (!is_gated || told(member).is_some_and(Word::serves_clients))
+    };
     let fit = members.iter().filter(other).filter(stays).filter(|member| safety::is_present(world, member));
     let none = if members.iter().any(|member| other(&member)) { Refused::HeirsAway } else { Refused::NoHeir };
-    fit.max_by_key(|member| (come(member), member.id)).map(|member| member.id).ok_or(none)
+    let is_staying = |member| told(member).is_none_or(|word| word.departure == Departure::Staying);
+    fit.max_by_key(|member| (is_staying(member), come(member), member.id)).map(|member| member.id).ok_or(none)
 }

@@ -1,6 +1,6 @@
 //! Why a node waits, in words that a person can act on (S21).
 
-use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId};
+use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Revision};
 use crate::lineage::LineageState;
 use crate::observe::ClosedArchive;
 use crate::word::Space;
@@ -304,6 +304,24 @@ pub enum Reason {
     },
     /// An operator holds all automatic acts.
     Held(String),
+    /// Running instances in other availability zones have not joined gossip yet.
+    ZonesPending {
+        /// Zones that the initial members would cover now.
+        covered: usize,
+        /// Zones that they could cover.
+        wanted: usize,
+        /// Time until the cluster starts anyway.
+        remaining: Duration,
+    },
+    /// The snapshot to restore is damaged, and the others would lose data.
+    SnapshotDamaged {
+        /// The damaged snapshot.
+        snapshot: ArchiveId,
+        /// The point that should be restored.
+        wanted: (Epoch, Revision),
+        /// The point that the sound backups reach.
+        left: Option<(Epoch, Revision)>,
+    },
 }
 
 impl fmt::Display for Reason {
@@ -528,6 +546,25 @@ impl fmt::Display for Reason {
             Self::ListTooOld => f.write_str("the member list is older than the record it would replace"),
             Self::Backoff { message, remaining } => {
                 write!(f, "the last try failed, and the next follows in {:.1} s: {message}", remaining.as_secs_f32())
+            }
+            Self::ZonesPending { covered, wanted, remaining } => write!(
+                f,
+                "the nodes cover {covered} of {wanted} availability zones; waiting up to {} s for the others",
+                remaining.as_secs()
+            ),
+            Self::SnapshotDamaged { snapshot, wanted: (epoch, revision), left } => {
+                write!(f, "snapshot {snapshot} is damaged, so revision {revision} of epoch {epoch} cannot be restored; ")?;
+                match left {
+                    Some((from, reached)) if from == epoch => {
+                        let lost = revision.0.saturating_sub(reached.0);
+                        write!(f, "the other backups reach revision {reached}, which loses at least {lost} revisions")
+                    }
+                    Some((from, reached)) => write!(
+                        f,
+                        "the other backups reach revision {reached} of epoch {from}, which loses all later writes"
+                    ),
+                    None => f.write_str("there is no other snapshot"),
+                }
             }
             Self::Held(why) => write!(f, "an operator holds it: {why}"),
         }

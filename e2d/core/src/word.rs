@@ -4,6 +4,7 @@
 //! Its phase, place, seal and former ids are *facts*: the node made them durable before it told
 //! them. All else in it is a hint. What one node says about another is never believed.
 
+use crate::cloud::LaunchInfo;
 use crate::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::lineage::LineageState;
 use crate::memory::{Phase, Place};
@@ -152,8 +153,21 @@ pub struct Known {
     pub state: LineageState,
 }
 
+/// Whether a node's instance is being terminated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Departure {
+    /// It has no termination notice.
+    #[default]
+    Staying,
+    /// It has a notice and serves until its turn.
+    Queued,
+    /// It has a notice and is stopping etcd.
+    Stopping,
+}
+
 /// A node's word about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::struct_excessive_bools, reason = "independent fields of a wire format")]
 pub struct Word {
     /// The name its etcd runs under, or would: a label, then the node id.
     pub name: String,
@@ -209,6 +223,12 @@ pub struct Word {
     pub space: Option<Space>,
     /// Whether its etcd's database is being archived.
     pub archives: bool,
+    /// Where and when its instance was launched.
+    pub launch: Option<LaunchInfo>,
+    /// Whether its instance is being terminated.
+    pub departure: Departure,
+    /// Whether its etcd has crashed or hung since it last ran stably.
+    pub crashing: bool,
 }
 
 /// A word that cannot be read. It was dropped; the node's earlier word holds.

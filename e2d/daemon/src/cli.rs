@@ -7,6 +7,7 @@
 mod ask;
 mod client;
 mod disk;
+mod doctor;
 mod down;
 mod ending;
 mod env;
@@ -24,6 +25,7 @@ pub use client::{
     DefragArgs, EnvArgs, HoldArgs, MembersArgs, MembersVerb, PlanArgs, ReleaseArgs, SiteArgs, StatusArgs, StepDownArgs,
     WhyArgs,
 };
+pub use doctor::DoctorArgs;
 pub use ending::{PauseArgs, RecoverArgs, ResumeArgs, Watching};
 pub use generate::GenerateArgs;
 pub use inform::{CompletionsArgs, VersionArgs};
@@ -62,6 +64,9 @@ pub enum Command {
     Run(RunArgs),
     /// Show this node and its cluster, what is planned, and why
     Status(StatusArgs),
+    /// Check discovery, IAM permissions, the backup store, keys, peer ports and disk latency
+    #[command(after_help = doctor::HELP, mut_args(run::hide_in_help))]
+    Doctor(DoctorArgs),
     /// List or remove members of the cluster
     Members(MembersArgs),
     /// Show what e2d would do now, without doing it
@@ -95,8 +100,8 @@ pub enum Command {
     Completions(CompletionsArgs),
     /// Print the version
     Version(VersionArgs),
-    /// Make the reference page, the default file and the manual
-    #[command(hide = true)]
+    /// Generate an IAM policy, a configuration file, reference pages or man pages
+    #[command(after_help = "Example:\n  e2d generate iam-policy --config /etc/e2d/e2d.toml")]
     Generate(GenerateArgs),
 }
 

@@ -8,9 +8,11 @@
 
 pub mod address;
 pub mod bytes;
+pub mod discovery;
 mod etcd_arg;
 mod file;
 mod given;
+pub mod iam;
 pub mod key;
 pub mod keys;
 mod network;
@@ -31,7 +33,9 @@ pub use route::{RouteError, default_route_address};
 
 use address::Seed;
 use camino::Utf8PathBuf;
-use e2d_aws::{KmsArn, Login};
+use discovery::{Discovery, Hooks};
+use e2d_aws::{KmsArn, Login, Sse};
+use e2d_backup::store::RuleMode;
 use e2d_core::id::LineageId;
 use e2d_core::retention::Rules;
 use e2d_etcd::launch::{Compaction, Extra};
@@ -72,6 +76,8 @@ pub struct Site {
     pub store: StoreUrl,
     /// How to get into AWS.
     pub aws: Login,
+    /// The server-side encryption to request from S3; `None` uses the bucket's default.
+    pub sse: Option<Sse>,
     /// What backups are encrypted with.
     pub archive_keys: ArchiveKeys,
     /// The authority's private key, which the program before made the key of its backups from.
@@ -103,6 +109,14 @@ pub struct ArchiveKeys {
     pub by: Option<KeyKind>,
     /// Whether new backups are encrypted, and others not taken.
     pub encrypts: bool,
+}
+
+impl ArchiveKeys {
+    /// Returns whether the first KMS key encrypts new backups.
+    pub(crate) fn encrypts_with_kms(&self) -> bool {
+        let is_first = self.files.is_empty() && self.passphrases.is_empty();
+        self.encrypts && self.by.map_or(is_first, |kind| kind == KeyKind::Kms)
+    }
 }
 
 /// What a master key of backups is.
@@ -142,18 +156,25 @@ pub struct Reach {
     pub server: Option<KeyPair>,
 }
 
-/// How many voters there are to be, and where to look for them. More than one needs at least one seed.
+/// How many voters there are to be, and where to look for them. More than one needs a seed or discovery.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cluster {
     size: Size,
     seeds: Vec<Seed>,
+    discovery: Option<Discovery>,
 }
 
 impl Cluster {
     /// `None` if several nodes could not find each other.
     #[must_use]
     pub fn new(size: Size, seeds: Vec<Seed>) -> Option<Self> {
-        (size == Size::One || !seeds.is_empty()).then_some(Self { size, seeds })
+        (size == Size::One || !seeds.is_empty()).then_some(Self { size, seeds, discovery: None })
+    }
+
+    /// Returns how peers are discovered in EC2, in addition to the seeds.
+    #[must_use]
+    pub fn discovery(&self) -> Option<&Discovery> {
+        self.discovery.as_ref()
     }
 
     /// How many voters.
@@ -180,6 +201,8 @@ pub struct Health {
     pub recovers: bool,
     /// The program that tells which machines the cloud has ended.
     pub cloud_program: Option<Utf8PathBuf>,
+    /// The Auto Scaling lifecycle hooks that e2d completes.
+    pub hooks: Hooks,
     /// Whether a paused cluster goes on when this node starts.
     pub resumes: bool,
     /// Whether a new cluster begins with what the program before backed up.
@@ -216,6 +239,8 @@ pub struct Snapshots {
     pub delta_interval: Duration,
     /// How many bytes of changes are stored before that, 4 KiB to 64 MiB.
     pub delta_bytes: usize,
+    /// Whether the bucket's lifecycle rules are managed or only checked.
+    pub lifecycle: RuleMode,
 }
 
 /// How e2d logs.

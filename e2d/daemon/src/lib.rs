@@ -1,9 +1,15 @@
 //! The etcd supervisor as a library: what the program `e2d` is composed of.
 
+#![cfg_attr(not(feature = "ec2"), allow(dead_code, reason = "only the EC2 tasks produce some events"))]
+
 pub mod admin;
 pub mod cli;
 pub mod config;
+mod degraded;
+mod doctor;
 mod drill;
+#[cfg(feature = "ec2")]
+mod ec2;
 pub mod http;
 pub mod metrics;
 mod old;

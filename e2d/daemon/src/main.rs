@@ -23,6 +23,7 @@ fn carry_out(cli: cli::Cli) -> Result<(), Failure> {
             e2d::run::run(draft.settle(config::default_route_address)?)
         }
         Command::Status(args) => args.carry_out(),
+        Command::Doctor(args) => args.carry_out(),
         Command::Members(args) => args.carry_out(),
         Command::Plan(args) => args.carry_out(),
         Command::Why(args) => args.carry_out(),

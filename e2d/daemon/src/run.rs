@@ -7,16 +7,20 @@
 mod act;
 pub(crate) mod advice;
 mod agree;
+mod bucket_rules;
 mod cloud;
 mod describe;
+#[cfg(feature = "ec2")]
+mod ec2;
 mod fact;
 mod files;
 pub(crate) mod journal;
-mod keys;
+pub(crate) mod keys;
 mod look;
 mod mind;
 mod mount;
 pub(crate) mod offline;
+mod pace;
 pub(crate) mod picture;
 mod record;
 mod setting;
@@ -26,9 +30,11 @@ mod talk;
 pub(crate) use describe::chain;
 
 use crate::admin;
+use crate::admin::order::{Denial, Order};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::{Config, MetricsTransport, Network};
 use crate::http;
+use e2d_core::operator::Will;
 use fact::Fact;
 use mind::{Ending, Mind};
 use setting::Setting;
@@ -116,7 +122,8 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<After, Failu
     let looks = look::start(&setting, &hands, &facts, &tasks);
     let (picture, shown) = watch::channel(Arc::default());
     let (orders, ordered) = mpsc::channel(ORDERS);
-    tasks.spawn(forward(ordered, facts.clone()));
+    tasks.spawn(forward(setting.clone(), ordered, facts.clone()));
+    tasks.spawn(bucket_rules::watch(setting.clone()));
     let desk = admin::Desk { picture: shown, orders };
     let doors = open(&setting, desk).await?;
     tasks.spawn(keys::follow(setting.clone(), facts.clone()));
@@ -202,9 +209,13 @@ async fn open(setting: &Setting, desk: admin::Desk) -> Result<Vec<JoinHandle<()>
 const FILES_HINT: &str = "e2d's own files lie in e2d/ in the data directory; a newer e2d reads newer ones";
 
 /// Passes orders on to the mind.
-async fn forward(mut orders: mpsc::Receiver<admin::order::Request>, facts: mpsc::Sender<Fact>) {
+async fn forward(setting: Arc<Setting>, mut orders: mpsc::Receiver<admin::order::Request>, facts: mpsc::Sender<Fact>) {
     while let Some(request) = orders.recv().await {
-        if facts.send(Fact::Order(request)).await.is_err() {
+        if matches!(request.order, Order::End { will: Will::Pause, force: false, .. })
+            && let Some(why) = bucket_rules::veto_pause(&setting).await
+        {
+            let _ = request.answer.send(Err(Denial::Refused(why)));
+        } else if facts.send(Fact::Order(request)).await.is_err() {
             return;
         }
     }

@@ -2,7 +2,7 @@
 
 use crate::config::store::StoreUrl;
 use crate::config::{KeyKind, Site};
-use e2d_aws::{KmsKey, S3Store};
+use e2d_aws::{Bucket, KmsKey, S3Store};
 use e2d_backup::keys::{FileKey, Keys, MasterKey, MasterKeyError, Passphrase};
 use e2d_backup::store::{Base, FolderStore, Store};
 use e2d_pki::gossip::{SecretError, load_material, load_passphrase};
@@ -18,8 +18,13 @@ pub(crate) fn open(site: &Site) -> io::Result<Option<Arc<dyn Store>>> {
     Ok(match &site.store {
         StoreUrl::None => None,
         StoreUrl::Folder(folder) => Some(Arc::new(FolderStore::new(camino::absolute_utf8(folder)?, Base::MustExist))),
-        StoreUrl::Bucket(bucket) => Some(Arc::new(S3Store::new(bucket.clone(), site.aws.clone()))),
+        StoreUrl::Bucket(name) => Some(Arc::new(bucket(site, name))),
     })
+}
+
+/// Opens a bucket with the site's credentials and server-side encryption.
+pub(crate) fn bucket(site: &Site, name: &Bucket) -> S3Store {
+    S3Store::new(name.clone(), site.aws.clone()).with_sse(site.sse.clone())
 }
 
 /// Why a key of archives cannot be used. Nothing was changed.

@@ -36,6 +36,7 @@ fn lineage() -> Lineage {
         member: MemberId(5),
         peer_url: "https://10.0.0.1:2380".to_owned(),
         instance: Some("i-1".to_owned()),
+        launch: None,
         machine: Some("m".to_owned()),
         mounted: true,
         learner: false,

@@ -92,11 +92,15 @@ pub enum Mutant {
     OutlivedCounts,
     /// Backups are deleted by their age alone (A3).
     AgeAlone,
+    /// Any instance that EC2 does not list counts as terminated.
+    AbsenceIsDeath,
+    /// A stopped instance counts as terminated.
+    StoppedIsDeath,
 }
 
 impl Mutant {
     /// All of them, each with the story in which it shows.
-    pub const ALL: [(Self, Story); 38] = [
+    pub const ALL: [(Self, Story); 40] = [
         (Self::UnconditionalWrite, Story::TwoHalves),
         (Self::RestoreOnSilence, Story::PartedSpares),
         (Self::ConstantToken, Story::Straggler),
@@ -135,6 +139,8 @@ impl Mutant {
         (Self::CommittedAlone, Story::Endings),
         (Self::OutlivedCounts, Story::Outlived),
         (Self::AgeAlone, Story::Endings),
+        (Self::AbsenceIsDeath, Story::Ec2),
+        (Self::StoppedIsDeath, Story::Ec2),
     ];
 
     /// The bug of this name.

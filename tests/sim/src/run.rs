@@ -1,6 +1,7 @@
 //! One seed: faults on and invariants watched, then faults off and everything must heal.
 
 use crate::faults::Fault;
+use crate::faults::stories::Story;
 use crate::host::Host;
 use crate::invariants::comes_back::{self, End};
 use crate::mutants::Mutant;
@@ -64,7 +65,9 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     while step < steps {
         // As any init system would.
         (0..sim.hosts.len()).for_each(|h| sim.boot(h));
-        operate(&mut sim, step);
+        if story != Story::Ec2 {
+            operate(&mut sim, step);
+        }
         let now = sim.queue.now();
         sim.run_until(now + Duration::from_secs(5));
         end = comes_back::verdict(&sim, acks);

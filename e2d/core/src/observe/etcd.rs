@@ -6,6 +6,7 @@ use crate::time::Moment;
 use crate::word::{KvHash, Space};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::time::Duration;
 
 /// Why etcd is not running any more.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,6 +21,8 @@ pub enum ExitCause {
     NewerData(String),
     /// Anything else; the text is etcd's last words.
     Failed(String),
+    /// A panic or an unexplained exit, which damaged data could cause; the text is its last log line.
+    Crashed(String),
 }
 
 /// Who may reach etcd's client port.
@@ -160,4 +163,6 @@ pub struct Etcd {
     pub hash: Option<KvHash>,
     /// Whether the marker of this restore is in the keyspace; `None` when not looked.
     pub marked: Option<bool>,
+    /// How long it has made no progress, not counting waits for the disk, the CPU or its peers.
+    pub stalled: Duration,
 }

@@ -1,5 +1,6 @@
 //! What does not change while a process runs: what the operator set, and what this node is called.
 
+use crate::cloud::LaunchInfo;
 use crate::id::{BootId, LineageId};
 use std::time::Duration;
 
@@ -44,6 +45,8 @@ pub struct Policy {
     pub follows: Option<LineageId>,
     /// Whether a majority that is proved lost is given up without anybody's order.
     pub recovers: bool,
+    /// Whether peers are discovered through EC2.
+    pub discovers: bool,
     /// How far a restore raises the revision, for each epoch since the archive: more than an epoch ever
     /// writes.
     pub bump: u64,
@@ -70,6 +73,7 @@ impl Default for Policy {
             imports: false,
             follows: None,
             recovers: false,
+            discovers: false,
             bump: 1_000_000_000,
         }
     }
@@ -94,4 +98,6 @@ pub struct Me {
     pub instance: Option<String>,
     /// The zone it stands in.
     pub zone: Option<String>,
+    /// Where and when its instance was launched.
+    pub launch: Option<LaunchInfo>,
 }

@@ -72,6 +72,21 @@ pub struct ClosedArchive {
     pub why: String,
 }
 
+/// A snapshot that cannot be restored.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DamagedArchive {
+    /// Its digest.
+    pub id: ArchiveId,
+    /// Its lineage.
+    pub lineage: LineageId,
+    /// The epoch it was taken in.
+    pub epoch: Epoch,
+    /// The revision it held at least.
+    pub revision: Revision,
+    /// See [`ArchiveSeen::sealed`].
+    pub sealed: bool,
+}
+
 /// What else there is that is, or was, a backup, by what it forbids.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Others {
@@ -119,6 +134,8 @@ pub struct StoreView {
     pub archives: Vec<ArchiveSeen>,
     /// The newest of those that cannot be opened here.
     pub closed: Vec<ClosedArchive>,
+    /// Snapshots that are known to be damaged.
+    pub damaged: Vec<DamagedArchive>,
     /// The last drill with an archive of this lineage.
     pub drill: Option<DrillSeen>,
     /// What else there is that is, or was, a backup: of another program, or damaged.

@@ -145,6 +145,9 @@ pub(super) fn gather(world: &World) -> Gathering {
     if chosen.len() < world.policy.size {
         return Gathering::Wait(Reason::NodesMissing { present: chosen.len(), needed: world.policy.size });
     }
+    if let Some(reason) = super::zones::pending(world, &chosen) {
+        return Gathering::Wait(reason);
+    }
     Gathering::Complete(chosen)
 }
 

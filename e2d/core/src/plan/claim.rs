@@ -5,12 +5,12 @@
 
 use super::birth::choose;
 use super::ending::founders_needed;
-use super::{Verdict, nonces, turn};
-use crate::action::Action;
+use super::{Verdict, fallback, nonces, turn};
+use crate::action::{Action, Kind};
 use crate::ending::Next;
 use crate::id::Nonce;
 use crate::lineage::{Claim, ClaimKind, Lineage, LineageState};
-use crate::observe::{Process, World};
+use crate::observe::{DataDir, Process, World};
 use crate::reason::Reason;
 use crate::time::Moment;
 use crate::word::{EtcdWord, Word};
@@ -54,7 +54,15 @@ pub fn consider(world: &World) -> Verdict {
         Next::Restore(source) if lineage.claim.source != Some(source) => Some(source),
         _ => None,
     });
-    let failed = failing.is_some() || ordered.is_some();
+    let source = ordered.or(lineage.claim.source).map(|source| fallback::sound(world, lineage, source));
+    let source = match source.transpose() {
+        // Data that was restored before the damage is still good.
+        _ if ordered.is_none() && matches!(world.data, Some(DataDir::Member(_))) => lineage.claim.source,
+        Ok(source) => source,
+        Err(reason) => return Verdict::Wait(reason),
+    };
+    let has_new_source = source != lineage.claim.source;
+    let failed = failing.is_some() || has_new_source;
     let patience = if is_long(world, lineage) { LONG } else { world.policy.claim_patience };
     let founds = world.node().is_some_and(|me| lineage.founder(me).is_some());
     if idle < patience && !failed {
@@ -75,9 +83,14 @@ pub fn consider(world: &World) -> Verdict {
     let needed = if birth { world.policy.size } else { founders_needed(world, lineage) };
     // Who cannot found this one is left out of the next, and joins later, if there are enough others.
     let able = choose(world, |word| word.is_free() && word.failed != Some(lineage.claim.nonce));
-    let founders = if able.len() >= needed { able } else { choose(world, Word::is_free) };
+    let founders = if able.len() >= needed && !has_new_source { able } else { choose(world, Word::is_free) };
     if founders.len() < needed {
         return Verdict::Wait(Reason::NodesMissing { present: founders.len(), needed });
+    }
+    // The same nodes would fail on the same backup in a new epoch, so they keep retrying in this one.
+    let is_retrying = failing.is_some() || world.failures.contains_key(&Kind::Restore);
+    if is_retrying && founds && !has_new_source && founders == lineage.claim.founders {
+        return Verdict::Idle;
     }
     let Some((stored, version)) = world.stored() else {
         return Verdict::Wait(super::birth::store_reason(world));
@@ -96,14 +109,22 @@ pub fn consider(world: &World) -> Verdict {
         nonce: Nonce(random),
         by: founders[position].node,
         founders,
-        source: ordered.or(lineage.claim.source),
+        source,
         evidence: vec![match failing {
             _ if ordered.is_some() => lineage.ending.as_ref().map(ToString::to_string).unwrap_or_default(),
+            _ if has_new_source => {
+                "the snapshot is damaged; an older one and its deltas reach the same revision".to_owned()
+            }
             Some(node) => format!("node {node} says that it cannot found claim {}", lineage.claim.nonce),
             None => format!("claim {} made no progress for {} s", lineage.claim.nonce, idle.as_secs()),
         }],
         ..lineage.claim.clone()
     };
-    let next = lineage.succeed(Nonce(nonce), claim);
+    let mut next = lineage.succeed(Nonce(nonce), claim);
+    if let (Some(Next::Restore(requested)), Some(source)) =
+        (next.ending.as_mut().map(|ending| &mut ending.next), source)
+    {
+        *requested = source;
+    }
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(next) })
 }

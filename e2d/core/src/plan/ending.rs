@@ -173,7 +173,7 @@ fn keep(world: &World, lineage: &Lineage, version: &Version) -> Verdict {
         (Ok(archive), _) => archive,
         // Somebody has named another one.
         (
-            Err(Verdict::Wait(Reason::ArchiveClosed(_))),
+            Err(Verdict::Wait(Reason::ArchiveClosed(_) | Reason::SnapshotDamaged { .. })),
             Some(Next::Restore(Source { archive, epoch, revision, .. })),
         ) => Pinned { archive: *archive, epoch: *epoch, revision: *revision },
         (Err(verdict), _) => return verdict,
@@ -223,13 +223,18 @@ fn go_on(world: &World, lineage: &Lineage, ending: &Ending, version: &Version) -
     }
     let Some(pinned) = lineage.pinned else { return Verdict::Wait(Reason::NoArchive) };
     let Pinned { archive, epoch, revision } = pinned;
-    if !world.store_view().is_some_and(|view| view.archives.iter().any(|seen| seen.id == archive)) {
+    let source = Source { archive, epoch, revision, bump: restore::bump(world, lineage, epoch, revision) };
+    let source = match super::fallback::sound(world, lineage, source) {
+        Ok(source) => source,
+        Err(reason) => return Verdict::Wait(reason),
+    };
+    if !world.store_view().is_some_and(|view| view.archives.iter().any(|seen| seen.id == source.archive)) {
         return Verdict::Wait(Reason::ArchiveMissing(archive));
     }
-    let source = Source { archive, epoch, revision, bump: restore::bump(world, lineage, epoch, revision) };
     let (nonce, _) = nonces(world);
     let ending = Ending { next: Next::Restore(source), ..ending.clone() };
-    write(world, version, Lineage { ending: Some(ending), ..lineage.next(Nonce(nonce)) })
+    let pinned = Some(Pinned { archive: source.archive, ..pinned });
+    write(world, version, Lineage { ending: Some(ending), pinned, ..lineage.next(Nonce(nonce)) })
 }
 
 /// The object of an epoch that goes on as it is. What was archived of its sealed disks counts no more: they may not agree on the last of it.
@@ -251,6 +256,7 @@ fn voters(world: &World, lineage: &Lineage) -> Option<Vec<Recorded>> {
             member: *voter,
             peer_url: word.peer_url.clone(),
             instance: word.instance.clone(),
+            launch: word.launch.clone(),
             machine: Some(word.machine.clone()),
             mounted: word.mounted,
             learner: false,

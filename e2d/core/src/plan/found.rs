@@ -330,6 +330,7 @@ fn record_of_founders(world: &World, lineage: &Lineage) -> Vec<Recorded> {
             member: lineage.founder_member(founder),
             peer_url: founder.peer_url.clone(),
             instance: if own { world.me.instance.clone() } else { told.and_then(|word| word.instance.clone()) },
+            launch: if own { world.me.launch.clone() } else { told.and_then(|word| word.launch.clone()) },
             machine: if own { Some(world.me.machine.clone()) } else { told.map(|word| word.machine.clone()) },
             mounted: if own { world.me.mounted } else { told.is_some_and(|word| word.mounted) },
             learner: false,

@@ -11,7 +11,7 @@ use crate::memory::Phase;
 use crate::observe::{Member, World};
 use crate::reason::Reason;
 use crate::safety;
-use crate::word::{Invitation, Word};
+use crate::word::{Departure, Invitation, Word};
 
 /// How many entries a learner may lack and still be promoted: fewer than a busy cluster writes
 /// between two polls. etcd itself asks for nine tenths only, which is not enough while a snapshot is
@@ -35,19 +35,19 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::AddLearner { node, peer_url: told.peer_url.clone() })
 }
 
-/// The free node that is to get a seat: of those whose peer URL no member has the one that was offered the fewest, the
-/// lowest of them.
+/// The free node that is to get a seat: of those whose peer URL no member has the one that was offered the fewest, then
+/// the one whose zone has the fewest members, then the lowest.
 fn candidate<'a>(world: &'a World, members: &[Member]) -> Option<(NodeId, &'a Word)> {
     let epoch = world.state.place?.epoch;
     let lineage = world.state.place?.lineage;
     let wanting = world.words().filter(|(_, word)| {
         let informed = word.known.is_some_and(|known| known.lineage == lineage && known.epoch == epoch);
         let taken = members.iter().any(|member| member.peer_url == word.peer_url);
-        wants_a_seat(word) && informed && !taken
+        wants_a_seat(word) && informed && !taken && word.departure == Departure::Staying
     });
     // Who had a seat offered and is still without one has its turn after the others.
     let offered = |node: NodeId| world.sponsored.values().filter(|(whose, _)| *whose == node).count();
-    wanting.min_by_key(|(node, _)| (offered(*node), *node))
+    wanting.min_by_key(|(node, _)| (offered(*node), super::zones::neighbours(world, members, *node), *node))
 }
 
 fn wants_a_seat(word: &Word) -> bool {

@@ -6,6 +6,7 @@
 
 use super::{Verdict, nonces};
 use crate::action::Action;
+use crate::cloud::LaunchInfo;
 use crate::id::Nonce;
 use crate::lineage::{ClaimKind, Lineage, LineageState, Recorded};
 use crate::memory::Phase;
@@ -94,6 +95,7 @@ pub fn of(world: &World, members: &[Member]) -> Vec<Recorded> {
             member: member.id,
             started: has_run(world, member, before, told, own),
             learner: member.learner,
+            launch: launch(world, machine.instance.as_ref(), before, told),
             ..machine
         }
     };
@@ -113,6 +115,7 @@ fn seat(world: &World, member: &Member, before: Option<&Recorded>, told: Option<
         peer_url: peer_url.clone(),
         instance: instance.or(machine.and_then(named)).cloned(),
         machine: machine.cloned(),
+        launch: None,
         mounted,
         learner: false,
         started: false,
@@ -134,6 +137,21 @@ fn seat(world: &World, member: &Member, before: Option<&Recorded>, told: Option<
     }
 }
 
+/// Returns the launch details of `instance` from its own node, or else as they were recorded.
+fn launch(
+    world: &World,
+    instance: Option<&String>,
+    before: Option<&Recorded>,
+    told: Option<&Word>,
+) -> Option<LaunchInfo> {
+    let sources = [
+        Some((&world.me.instance, &world.me.launch)),
+        told.map(|word| (&word.instance, &word.launch)),
+        before.map(|before| (&before.instance, &before.launch)),
+    ];
+    sources.into_iter().flatten().filter(|(id, _)| id.as_ref() == instance).find_map(|(_, launch)| launch.clone())
+}
+
 /// Whether a member's etcd has run. The founders of a restore bear their names in etcd's list from its beginning.
 fn has_run(world: &World, member: &Member, before: Option<&Recorded>, told: Option<&Word>, own: bool) -> bool {
     let founds = world.lineage().is_some_and(|lineage| {
@@ -152,7 +170,7 @@ fn same(a: &[Recorded], b: &[Recorded]) -> bool {
     let key = |recorded: &Recorded| {
         let machine =
             (recorded.peer_url.clone(), recorded.machine.clone(), recorded.instance.clone(), recorded.mounted);
-        (recorded.member, recorded.node, machine, recorded.started, recorded.learner)
+        (recorded.member, recorded.node, machine, recorded.started, recorded.learner, recorded.launch.clone())
     };
     let sorted = |record: &[Recorded]| {
         let mut keys: Vec<_> = record.iter().map(key).collect();

@@ -4,7 +4,7 @@
 //! and starts unless somebody knows better (S11, S16).
 
 use super::disk::abandon;
-use super::{Verdict, clone};
+use super::{Verdict, clone, resync};
 use crate::action::{Action, Cluster, Launch, Refusal};
 use crate::id::NodeId;
 use crate::interview::{self, Finding, Interview};
@@ -27,7 +27,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
     if world.runs().is_some() {
-        return settled(world);
+        return resync::while_running(world).unwrap_or_else(|| settled(world));
     }
     let data = match &world.data {
         Some(DataDir::Member(data)) => data,
@@ -45,13 +45,16 @@ pub fn consider(world: &World) -> Verdict {
             }
             ExitCause::Corrupt(what) => return damaged(world, what),
             ExitCause::Removed => return removed(world, &place),
-            ExitCause::Stopped | ExitCause::Failed(_) => {}
+            ExitCause::Stopped | ExitCause::Failed(_) | ExitCause::Crashed(_) => {}
         }
     }
     if let Err(verdict) = ask(world) {
         return verdict;
     }
     if let Err(verdict) = check_store(world, data.index) {
+        return verdict;
+    }
+    if let Some(verdict) = resync::before_start(world) {
         return verdict;
     }
     Verdict::Act(Action::Start(Box::new(Launch {
@@ -248,7 +251,7 @@ pub(super) fn unseated(world: &World, place: &Place) -> Verdict {
 }
 
 /// A node whose etcd has a quorum without this disk. It is asked: what its word said may be older than the damage.
-fn reseeded_by(world: &World) -> Result<Option<NodeId>, Verdict> {
+pub(super) fn reseeded_by(world: &World) -> Result<Option<NodeId>, Verdict> {
     let interview = begun(world)?;
     Ok(interview.fresh(world).find(|(_, testimony)| testimony.serves || testimony.removed).map(|(node, _)| node))
 }

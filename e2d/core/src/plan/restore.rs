@@ -11,7 +11,7 @@ use crate::ending::{Ending, Next};
 use crate::id::{ArchiveId, Epoch, Nonce, Revision};
 use crate::lineage::{Claim, ClaimKind, Lineage, LineageState, Recorded, Source, is_fenced};
 use crate::memory::Phase;
-use crate::observe::{ArchiveSeen, ClosedArchive, DataDir, Version, World};
+use crate::observe::{ArchiveSeen, ClosedArchive, DamagedArchive, DataDir, Version, World};
 use crate::reason::Reason;
 use crate::safety;
 use crate::word::{Known, Word};
@@ -82,6 +82,9 @@ pub(super) fn claim(
     if founders.len() < needed {
         return Verdict::Wait(Reason::NodesMissing { present: founders.len(), needed });
     }
+    if let Some(reason) = super::zones::pending(world, &founders) {
+        return Verdict::Wait(reason);
+    }
     if waited < turn(position) {
         return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
     }
@@ -115,6 +118,9 @@ pub(super) fn chosen(world: &World, lineage: &Lineage) -> Result<(Source, Option
     let found = newest(world, lineage);
     if let Some(closed) = closed(world, lineage, found.as_ref()) {
         return Err(Reason::ArchiveClosed(closed.clone()));
+    }
+    if let Some(damaged) = damaged(world, lineage, found.as_ref()) {
+        return Err(super::fallback::loss(world, lineage, damaged.id, damaged.epoch, damaged.revision));
     }
     let Found { archive, revision, said, .. } = found.ok_or(Reason::NoArchive)?;
     let bump = bump(world, lineage, archive.epoch, revision);
@@ -203,6 +209,24 @@ fn closed<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) ->
     let newest = may_be_ours.max_by_key(|archive| (archive.epoch, archive.revision))?;
     let is_newer = |found: &Found<'_>| (newest.epoch, newest.revision) > (found.archive.epoch, found.revision);
     found.is_none_or(is_newer).then_some(newest)
+}
+
+/// Returns a damaged snapshot that held more than `found` reaches.
+fn damaged<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -> Option<&'a DamagedArchive> {
+    let reached = found.map(|found| (found.archive.epoch, found.revision))?;
+    let bounds = bounds(world, lineage);
+    let counted = world.store_view()?.damaged.iter().filter(|archive| {
+        let is_past = archive.epoch == lineage.epoch || !is_fenced(&bounds, archive.epoch, archive.revision);
+        let was_agreed = !archive.sealed || lineage.named().any(|named| named == archive.id);
+        archive.lineage == lineage.lineage && archive.epoch <= lineage.epoch && is_past && was_agreed
+    });
+    let position = |archive: &&DamagedArchive| (archive.epoch, archive.revision);
+    counted.max_by_key(position).filter(|archive| position(archive) > reached)
+}
+
+/// Returns the epoch and revision that the sound backups reach.
+pub(super) fn furthest(world: &World, lineage: &Lineage) -> Option<(Epoch, Revision)> {
+    newest(world, lineage).map(|found| (found.archive.epoch, found.revision))
 }
 
 /// Up to where the archives of each earlier epoch are the past of this one.

@@ -6,7 +6,7 @@ use crate::id::Nonce;
 use crate::lineage::LineageState;
 use crate::memory::Phase;
 use crate::observe::{DataDir, Gate, Others, World};
-use crate::word::{EtcdWord, Known, Log, Past, Progress, StoreWord, Word};
+use crate::word::{Departure, EtcdWord, Known, Log, Past, Progress, StoreWord, Word};
 use std::time::Duration;
 
 /// This node's word.
@@ -60,6 +60,13 @@ pub fn word(world: &World) -> Word {
         log: log(world),
         space: world.space(),
         archives: world.upkeep.archives,
+        launch: world.me.launch.clone(),
+        departure: match world.terminating {
+            None => Departure::Staying,
+            Some(_) if world.stopping => Departure::Stopping,
+            Some(_) => Departure::Queued,
+        },
+        crashing: world.crashes.exits > 0 || world.crashes.hangs > 0,
     }
 }
 

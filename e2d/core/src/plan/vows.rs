@@ -138,6 +138,7 @@ fn born(world: &World, vow: &Vow) -> Verdict {
         member: raftid::founder(&[&founder.peer_url], &token),
         peer_url: founder.peer_url.clone(),
         instance: None,
+        launch: None,
         machine: None,
         mounted: false,
         learner: false,

@@ -16,6 +16,8 @@ mod differences;
 #[cfg(test)]
 mod drills;
 #[cfg(test)]
+mod ec2;
+#[cfg(test)]
 mod endings;
 #[cfg(test)]
 mod evictions;
@@ -42,6 +44,8 @@ mod orders;
 mod pauses;
 #[cfg(test)]
 mod reach;
+#[cfg(test)]
+mod resyncs;
 #[cfg(test)]
 mod sentences;
 #[cfg(test)]

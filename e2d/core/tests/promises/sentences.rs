@@ -110,6 +110,8 @@ fn number(reason: &Reason) -> usize {
         Reason::ListTooOld => 42,
         Reason::Backoff { .. } => 43,
         Reason::Held(_) => 44,
+        Reason::ZonesPending { .. } => 72,
+        Reason::SnapshotDamaged { .. } => 73,
         Reason::Elsewhere(_) => 45,
         Reason::RemovedAndAlone(_) => 47,
         Reason::ArchiveIsAhead { .. } => 48,
@@ -138,7 +140,7 @@ fn number(reason: &Reason) -> usize {
         Reason::NoRoomToRestore { .. } => 69,
     }
 }
-const REASONS: usize = 75;
+const REASONS: usize = 77;
 
 /// Each reason, and the values that its sentence must name.
 fn reasons() -> Vec<(Reason, Vec<String>)> {
@@ -224,6 +226,15 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
         (Reason::NoRoomToRestore { needed_bytes: 300 << 20, free_bytes: 77 << 20 }, text(&[&300, &77])),
         (Reason::Backoff { message: said(), remaining: Duration::from_millis(1_500) }, text(&[&said(), &"1.5"])),
         (Reason::Held(said()), vec![said()]),
+        (Reason::ZonesPending { covered: 2, wanted: 3, remaining: Duration::from_secs(47) }, text(&[&2, &3, &47])),
+        (
+            Reason::SnapshotDamaged {
+                snapshot: ArchiveId(Digest([7; 32])),
+                wanted: (Epoch(2), Revision(91)),
+                left: Some((Epoch(2), Revision(52))),
+            },
+            text(&[&91, &52, &39]),
+        ),
         (Reason::Elsewhere(said()), vec![said()]),
         (
             Reason::ArchiveIsAhead { archive: ArchiveId(Digest([7; 32])), further: 91, index: 52 },

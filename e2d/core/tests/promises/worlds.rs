@@ -97,6 +97,7 @@ fn recorded(lineage: &Lineage, n: usize) -> Recorded {
         member: lineage.founder_member(&founder(n)),
         peer_url: url(n),
         instance: None,
+        launch: None,
         machine: Some(format!("machine{n}")),
         mounted: false,
         learner: false,

@@ -199,7 +199,7 @@ impl v1::admin_server::Admin for Desk {
         let will = will(request).map_err(|refused| *refused)?;
         let lost = request.lost.iter().map(|member| member.parse()).collect::<Result<Vec<MemberId>, _>>();
         let lost = lost.map_err(|error| Status::invalid_argument(format!("lost: {error}")))?;
-        match self.order(&call, Order::End { will, lost, dry_run: request.dry_run }).await? {
+        match self.order(&call, Order::End { will, lost, dry_run: request.dry_run, force: request.force }).await? {
             Answer::Ended { ordered, what, seq } => Ok(Response::new(v1::EndReply { ordered, what, seq })),
             _ => Err(odd()),
         }

@@ -39,6 +39,8 @@ pub enum Order {
         lost: Vec<MemberId>,
         /// Only say what would be ordered.
         dry_run: bool,
+        /// Pause despite a dangerous lifecycle rule.
+        force: bool,
     },
 }
 

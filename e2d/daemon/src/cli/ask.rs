@@ -248,7 +248,11 @@ fn plan_lines(reply: &StatusReply) -> Vec<String> {
     let said = |title: &'static str, items: &[String]| -> Vec<String> {
         items.iter().map(|item| format!("{title:<9} {item}")).collect()
     };
-    [said("does", &reply.acts), said("waits", &reply.waits), said("advice", &reply.advice)].concat()
+    let degraded: Vec<_> = reply.degraded.iter().map(|found| format!("{}: {}", found.reason, found.message)).collect();
+    let mut advice = reply.advice.clone();
+    advice.retain(|line| !reply.degraded.iter().any(|found| found.message == *line));
+    [said("degraded", &degraded), said("does", &reply.acts), said("waits", &reply.waits), said("advice", &advice)]
+        .concat()
 }
 
 /// The members while the daemon is down, and on whose word.

@@ -85,6 +85,7 @@ mod tests {
             member: MemberId(member),
             peer_url: format!("http://10.0.0.{member}:2380"),
             instance: None,
+            launch: None,
             machine: None,
             mounted: false,
             learner: false,

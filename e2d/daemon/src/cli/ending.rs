@@ -33,6 +33,9 @@ pub struct PauseArgs {
     /// Really do it
     #[arg(long)]
     pub yes: bool,
+    /// Pause even if a lifecycle rule of the bucket can expire or archive the backups
+    #[arg(long)]
+    pub force: bool,
     #[expect(missing_docs, reason = "a comment here would become the verb's help")]
     #[command(flatten)]
     pub watching: Watching,
@@ -97,7 +100,8 @@ struct Overruled {
 impl PauseArgs {
     /// Pauses the cluster, or shows what that would do.
     pub fn carry_out(&self) -> Result<(), Failure> {
-        let request = EndRequest { will: Will::Pause.into(), dry_run: !self.yes, ..EndRequest::default() };
+        let request =
+            EndRequest { will: Will::Pause.into(), dry_run: !self.yes, force: self.force, ..EndRequest::default() };
         carry_out(&self.site, request, &self.watching)
     }
 }

@@ -177,6 +177,7 @@ mod tests {
             member: MemberId(1),
             peer_url: "https://10.0.0.1:2380".into(),
             instance: None,
+            launch: None,
             machine: None,
             mounted: false,
             learner: false,

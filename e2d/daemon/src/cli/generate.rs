@@ -1,13 +1,20 @@
-//! The hidden verb that makes what is derived from the table of keys and from the verbs.
+//! `e2d generate`: files derived from the configuration and the command line.
 
-use super::Cli;
-use super::exit::Failure;
+use super::exit::{Exit, Failure};
 use super::output;
+use super::{Cli, RunArgs, run};
 use crate::config::key::{Default, Effect, Places, Shape};
-use crate::config::{keys, reference};
+use crate::config::{iam, keys, reference};
 use crate::metrics;
 use camino::Utf8PathBuf;
 use clap::{Args, CommandFactory as _, Subcommand};
+
+const IAM_HELP: &str = "Takes the flags, variables and file of `e2d run`, and works offline.\n\n\
+    Example:\n  e2d generate iam-policy --peer-discovery aws-autoscaling-group --snapshot-url s3://backups/prod/";
+
+#[derive(Debug, thiserror::Error)]
+#[error("this configuration does not use AWS, so it needs no IAM policy")]
+struct NoAws;
 
 /// Arguments of `generate`.
 #[derive(Debug, Clone, Args)]
@@ -20,17 +27,34 @@ pub struct GenerateArgs {
 /// What to make.
 #[derive(Debug, Clone, Subcommand)]
 pub enum GenerateVerb {
-    /// The reference page of the configuration, in Markdown
+    /// Print the least IAM policy that a configuration needs
+    #[command(after_help = IAM_HELP, mut_args(run::hide_in_help))]
+    IamPolicy {
+        /// Auto Scaling group whose hooks the role may complete; repeatable [default: those of --peer-discovery, or any]
+        #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+        group: Vec<String>,
+        /// AWS partition of the ARNs
+        #[arg(long, default_value = "aws", value_parser = ["aws", "aws-cn", "aws-us-gov", "aws-eusc"])]
+        partition: String,
+        #[command(flatten)]
+        run: RunArgs,
+    },
+    /// Print the configuration reference as Markdown
+    #[command(after_help = "Example:\n  e2d generate reference > configuration.md")]
     Reference,
-    /// A configuration file with every key and its default
+    /// Print a configuration file with every key and its default
+    #[command(after_help = "Example:\n  e2d generate config > e2d.toml")]
     Config,
-    /// The page of metrics, in Markdown
+    /// Print the metrics reference as Markdown
+    #[command(after_help = "Example:\n  e2d generate metrics > metrics.md")]
     Metrics,
-    /// The table of keys, in JSON
+    /// Print the configuration keys as JSON
+    #[command(after_help = "Example:\n  e2d generate keys")]
     Keys,
-    /// One manual page for each verb
+    /// Write a man page for each command
+    #[command(after_help = "Example:\n  e2d generate man --dir man1")]
     Man {
-        /// Folder to write to
+        /// Output directory
         #[arg(long, value_name = "DIR")]
         dir: Utf8PathBuf,
     },
@@ -40,6 +64,12 @@ impl GenerateArgs {
     /// Makes it.
     pub fn carry_out(&self) -> Result<(), Failure> {
         match &self.verb {
+            GenerateVerb::IamPolicy { group, partition, run } => {
+                let hint = "pass the daemon's --config, or its --peer-discovery and --snapshot-url";
+                let policy = iam::policy(&run.draft()?, partition, group);
+                let policy = policy.ok_or_else(|| Failure::with_hint(Exit::BadConfiguration, NoAws, hint))?;
+                output::print(&format!("{policy:#}\n"))
+            }
             GenerateVerb::Reference => output::print(&reference::page()),
             GenerateVerb::Config => output::print(&reference::default_file()),
             GenerateVerb::Metrics => output::print(&metrics::page()),

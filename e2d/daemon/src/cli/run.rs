@@ -1,7 +1,7 @@
 //! `e2d run`: its flags are the table of keys.
 
 use crate::config::key::{Decl, Effect, Places};
-use crate::config::{Given, keys};
+use crate::config::{self, Draft, Given, Refused, keys};
 use clap::builder::ValueParser;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
@@ -25,6 +25,17 @@ impl RunArgs {
         let verbose = verbose.then(|| (keys::VERBOSE.decl.name.to_owned(), OsString::from("true")));
         Given::new(self.flags.iter().cloned().chain(verbose), environment)
     }
+
+    /// Parses these flags, the environment and the configuration file.
+    pub(super) fn draft(&self) -> Result<Draft, Refused> {
+        config::parse(&self.given(false, std::env::vars_os()).read_file()?)
+    }
+}
+
+/// Hides the flags of `run`, except `--config`, in the help of another command that accepts them.
+pub(super) fn hide_in_help(arg: Arg) -> Arg {
+    let is_inherited = keys::all().any(|key| arg.get_id() == key.name && key.name != keys::CONFIG.decl.name);
+    if is_inherited { arg.hide(true) } else { arg }
 }
 
 /// The flag for one spelling of a key. A value is any text: what it means is understood later,

@@ -53,5 +53,4 @@ pub fn all() -> impl Iterator<Item = &'static Decl> {
 }
 
 /// The keys without any effect: to say one is to be refused, unless it says what is so anyway.
-pub static UNSUPPORTED: &[&Key<()>] =
-    &[&PEER_DISCOVERY, &SNAPSHOT_COMPRESSION, &DO_ACCESS_TOKEN, &DO_SPACES_KEY, &DO_SPACES_SECRET];
+pub static UNSUPPORTED: &[&Key<()>] = &[&SNAPSHOT_COMPRESSION, &DO_ACCESS_TOKEN, &DO_SPACES_KEY, &DO_SPACES_SECRET];

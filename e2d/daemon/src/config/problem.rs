@@ -247,7 +247,7 @@ impl Problem {
                 the authority's key any more"
                     .into()
             }
-            Self::NoPeers { .. } => "list them: --bootstrap-addrs 10.0.0.1,10.0.0.2,10.0.0.3".into(),
+            Self::NoPeers { .. } => "list them: --bootstrap-addrs 10.0.0.1,10.0.0.2,10.0.0.3; or, on EC2, set --peer-discovery".into(),
             Self::SameAddress { second, .. } => format!("give {} another port", second.name),
             Self::ElectionTooShort { heartbeat_ms, .. } => {
                 format!("set etcd-election-ms to {} or more", heartbeat_ms.saturating_mul(5))

@@ -13,6 +13,7 @@ use super::keys;
 use super::network::{Keys, Network, Place, SERVICES};
 use super::problem::{Origin, Problem, Refused, Warning};
 use super::route::RouteError;
+use super::store::StoreUrl;
 use super::value::{Label, Size};
 use super::{Cluster, Config, Etcd, Health, Log, Reach, Site, Snapshots};
 use reader::{Noted, Read, Reader};
@@ -25,12 +26,12 @@ pub struct Draft {
     listen: [(Listen, Origin); 5],
     keys: Option<Keys>,
     insecure: bool,
-    site: Site,
+    pub(super) site: Site,
     label: Option<Label>,
-    cluster: Cluster,
-    health: Health,
+    pub(super) cluster: Cluster,
+    pub(super) health: Health,
     etcd: Etcd,
-    snapshots: Snapshots,
+    pub(super) snapshots: Snapshots,
     log: Log,
     warnings: Vec<Warning>,
 }
@@ -73,7 +74,8 @@ fn draft(reader: &mut Reader<'_>) -> Read<Draft> {
     let cluster = reader.cluster();
     let site = reader.site(cluster.as_ref().map_or(Size::One, Cluster::size));
     let label = reader.optional(&keys::NAME);
-    let health = reader.health();
+    let discovers = cluster.as_ref().is_ok_and(|cluster| cluster.discovery().is_some());
+    let health = reader.health(discovers && site.as_ref().is_ok_and(|site| site.store != StoreUrl::None));
     let etcd = reader.etcd();
     let snapshots = reader.snapshots();
     let log = reader.log();
@@ -110,12 +112,13 @@ impl Draft {
     }
 
     /// Adds this machine's own address, and checks that nothing is open that should not be (S18).
-    /// `default_route` is asked only if there are keys and no `--host`.
+    /// `default_route` is asked only without `--host`, if there are keys or other instances must reach this one.
     pub fn settle(self, default_route: impl FnOnce() -> Result<IpAddr, RouteError>) -> Result<Config, Refused> {
+        let is_discovered = self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
         let (host, host_origin) = match (self.host, &self.keys) {
             (Some(said), _) => said,
-            (None, None) => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),
-            (None, Some(_)) => (default_route().map_err(Problem::NoHost)?, Origin::Default),
+            (None, None) if !is_discovered => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),
+            (None, _) => (default_route().map_err(Problem::NoHost)?, Origin::Default),
         };
         let places = std::array::from_fn(|i| {
             let (service, (listen, origin)) = (&SERVICES[i].decl, &self.listen[i]);

@@ -1,6 +1,7 @@
 //! From a picture to samples. Pure.
 
 use super::Picture;
+use crate::degraded::Code;
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
 
@@ -77,6 +78,10 @@ pub(super) fn of(picture: &Picture, now: Timestamp) -> Vec<Sample> {
     cluster(&mut samples, picture);
     plan(&mut samples, picture);
     backups(&mut samples, picture, now);
+    for reason in Code::ALL.map(Code::name) {
+        let holds = picture.status.degraded.iter().any(|condition| condition.reason == reason);
+        samples.labelled("e2d_degraded", vec![("reason", reason)], u64::from(holds));
+    }
     for certificate in &picture.status.certificates {
         let name = vec![("certificate", certificate.kind.clone())];
         samples.labelled("e2d_certificate_expiry_timestamp_seconds", name, certificate.not_after_seconds);

@@ -37,6 +37,7 @@ pub const ALL: &[Metric] = &[
     gauge("e2d_build_info", &["version", "etcd_version"], "Always 1: the versions of e2d and of its etcd"),
     gauge("process_start_time_seconds", &[], "When this e2d began, in seconds since 1970"),
     gauge("e2d_ready", &[], "1 if a linearizable read through this node's etcd worked lately and clients reach it"),
+    gauge("e2d_degraded", &["reason"], "1 for each condition that `e2d status` lists as degraded, else 0"),
     gauge("e2d_etcd_state", &["state"], "1 for what etcd does: stopped, gated (reached by e2d alone) or open"),
     gauge("e2d_role", &["role"], "1 for this node's role: none, learner, follower or leader"),
     gauge("e2d_phase", &["phase"], "1 for where the disk stands: empty, founding, joining, member, sealed, abandoned"),

@@ -14,6 +14,7 @@ use super::describe::{chain, data, exit};
 use super::fact::{Fact, Outcome};
 use super::files;
 use super::setting::{self, Setting};
+use e2d_backup::retention::Pruner;
 use e2d_core::action::Action;
 use e2d_core::id::Revision;
 use e2d_core::observe::{DataDir, ExitCause, World};
@@ -23,7 +24,7 @@ use e2d_etcd::client::{CallError, Client, Place};
 use e2d_etcd::datadir::quarantine;
 use e2d_etcd::socket;
 use e2d_etcd::version::EtcdVersion;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc};
@@ -58,6 +59,10 @@ pub(super) struct Hands {
     reading: tokio::sync::Mutex<()>,
     /// How much of an archive has come, for the restore under way.
     fetched_bytes: AtomicU64,
+    /// Whether the flush after the last stop of etcd failed.
+    unflushed: AtomicBool,
+    /// Keeps the listing cursors between prunes.
+    pruner: tokio::sync::Mutex<Pruner>,
 }
 
 impl Hands {
@@ -76,6 +81,8 @@ impl Hands {
             following: Semaphore::new(1),
             reading: tokio::sync::Mutex::new(()),
             fetched_bytes: AtomicU64::new(0),
+            unflushed: AtomicBool::new(false),
+            pruner: tokio::sync::Mutex::default(),
         });
         match child::find(&hands.setting.data_dir)? {
             Found::Running(child) => {
@@ -205,7 +212,7 @@ impl Hands {
             Action::Interview { .. } | Action::Refuse { .. } => Outcome::Done,
             Action::WriteLineage { replaces, lineage } => self.write_lineage(replaces.as_ref(), lineage).await,
             Action::Restore { source, launch } => tokio::select! {
-                outcome = self.restore(source, launch) => outcome,
+                outcome = self.restore(source, launch, world) => outcome,
                 () = self.hurry.cancelled() => self.throw_away(),
                 () = self.tell_progress() => Outcome::Failed("nobody listens any more".into()),
             },

@@ -51,6 +51,13 @@ fn cure(world: &World, reason: &Reason) -> Vec<String> {
              empty store with --snapshot-url",
         ),
         Reason::NoArchive => one("bring a node back with its disk: there is no verified backup to restore"),
+        Reason::SnapshotDamaged { left, .. } => {
+            let accept = left.map(|(_, revision)| {
+                format!("to accept the loss: `e2d restore --revision {revision} --cluster --yes`")
+            });
+            let repair = "if you have a sound copy of the snapshot, such as an earlier S3 version, put it back and verify it with `e2d snapshot verify`";
+            one(repair).into_iter().chain(accept).collect()
+        }
         Reason::ArchiveClosed(_) => one(
             "give this node what the archive takes, such as its key by --snapshot-key-file, or a way to KMS; or, to go back to an older \
              one, move this one out of the store",

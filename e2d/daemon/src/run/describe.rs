@@ -3,10 +3,11 @@
 use super::setting::Setting;
 use crate::config::{KeyPair, Security};
 use camino::Utf8Path;
+use e2d_backup::archive::{Archive, Manifest};
 use e2d_backup::catalogue::{Contents, Listed, Unreadable};
 use e2d_backup::store::StoreError;
 use e2d_core::action::{Cluster, Launch};
-use e2d_core::observe::{self, ArchiveSeen, ClosedArchive, DataDir, DiskData, ExitCause, Trouble};
+use e2d_core::observe::{self, ArchiveSeen, ClosedArchive, DamagedArchive, DataDir, DiskData, ExitCause, Trouble};
 use e2d_etcd::child::{Cause, Exit};
 use e2d_etcd::datadir::Contents as Data;
 use e2d_etcd::launch::{self, Start, Tls, Tuning, Url, UrlError, Urls};
@@ -72,6 +73,16 @@ pub(super) fn closed(contents: &Contents) -> Vec<ClosedArchive> {
     newest.into_iter().take(MOST_CLOSED).map(seen).collect()
 }
 
+/// Lists the damaged snapshots whose manifest is readable.
+pub(super) fn damaged(contents: &Contents) -> Vec<DamagedArchive> {
+    let archives = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
+    let convert = |Archive { id, manifest, .. }: &Archive| {
+        let Manifest { lineage, epoch, revision, sealed, .. } = *manifest;
+        DamagedArchive { id: *id, lineage, epoch, revision, sealed }
+    };
+    archives.map(convert).collect()
+}
+
 /// What the data directory holds.
 pub(super) fn data(contents: Data, program: EtcdVersion) -> DataDir {
     match contents {
@@ -119,7 +130,18 @@ pub(super) fn exit(exit: &Exit) -> ExitCause {
         Cause::RemovedFromCluster => ExitCause::Removed,
         Cause::DataCorrupt => ExitCause::Corrupt(said),
         Cause::NewerData => ExitCause::NewerData(said),
+        cause if may_be_damage(exit) => ExitCause::Crashed(format!("{}: {said}", how(cause, exit))),
         cause => ExitCause::Failed(format!("{}: {said}", how(cause, exit))),
+    }
+}
+
+/// Whether damaged data could explain an exit. A panic can quote any key, so its text rules nothing out.
+fn may_be_damage(exit: &Exit) -> bool {
+    use nix::libc::{SIGABRT, SIGBUS, SIGSEGV};
+    match exit.cause {
+        Cause::Panicked | Cause::Other => true,
+        Cause::Certificate => exit.lines.iter().any(|line| line.starts_with("panic: ")),
+        _ => matches!(exit.signal, Some(SIGABRT | SIGBUS | SIGSEGV)),
     }
 }
 

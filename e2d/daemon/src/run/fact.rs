@@ -4,8 +4,10 @@ use super::agree::Sum;
 use crate::admin::order::{Receipt, Request};
 use crate::metrics::Drilled;
 use e2d_core::action::Action;
+use e2d_core::cloud::{LaunchInfo, Listing};
 use e2d_core::id::{MemberId, NodeId, Revision};
 use e2d_core::interview::Testimony;
+use e2d_core::lifecycle::Readiness;
 use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StoreView, Trouble};
 use e2d_core::plan::Track;
 use e2d_core::time::Moment;
@@ -33,6 +35,23 @@ pub(super) enum Fact {
     Machine(String),
     /// Machines that the cloud says are gone for good.
     Ended(BTreeSet<String>),
+    /// This instance's availability zone.
+    Zone(String),
+    /// The zones of all discovered instances.
+    Zones(BTreeSet<String>),
+    /// Where and when this instance was launched.
+    Launch(LaunchInfo),
+    /// The state of unreachable members' instances.
+    Instances(Result<Listing, String>),
+    /// This instance is being terminated.
+    Terminating {
+        /// Why.
+        cause: &'static str,
+        /// How long etcd may keep serving.
+        grace: Duration,
+    },
+    /// The termination notice was withdrawn.
+    TerminationCancelled,
     /// What gossip knows.
     Gossip(Arc<View>),
     /// Another node asks about its disk.
@@ -78,6 +97,15 @@ pub(super) enum Fact {
     Stop,
     /// The process is to execute its own program again.
     Again,
+}
+
+/// This node's state, for the lifecycle hooks.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Lifecycle {
+    /// It has not finished draining, or has no termination notice.
+    Running(Readiness),
+    /// etcd has stopped, and the instance may be killed.
+    Drained,
 }
 
 /// How far the record of changes is.
@@ -167,4 +195,6 @@ pub(super) struct EtcdLook {
     pub(super) hash: Option<KvHash>,
     /// The marker of the last restore, empty if there is none, while it is gated; `None` when not looked.
     pub(super) marker: Option<String>,
+    /// How long it has made no progress.
+    pub(super) stalled: Duration,
 }

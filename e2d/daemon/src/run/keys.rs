@@ -31,7 +31,7 @@ const SERVER: &str = keys::SERVER_CERT.decl.name;
 const PEER: &str = keys::PEER_CERT.decl.name;
 
 /// The certificates of this node.
-pub(super) struct Certificates {
+pub(crate) struct Certificates {
     keys: Keys,
     hosts: [(IpAddr, bool); 2],
     server: Arc<Live>,
@@ -45,7 +45,7 @@ fn files(keys: &Keys, pair: &KeyPair) -> IdentityFiles {
 
 /// Why a certificate of this node is of no use. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CertificateError {
+pub(crate) enum CertificateError {
     /// A file cannot be used.
     #[error("--{flag} cannot be used")]
     Unusable {
@@ -120,7 +120,7 @@ fn is_about_the_name(error: &rustls::Error) -> bool {
 impl Certificates {
     /// Loads them all. Clients are sent to `client_ip`, and may know this node by a name alone, or by that of a balancer; etcd's
     /// peers reach it at `peer_ip`, if it `is_new`.
-    pub(super) fn load(
+    pub(crate) fn load(
         keys: &Keys,
         client_ip: IpAddr,
         peer_ip: IpAddr,
@@ -167,7 +167,7 @@ impl Certificates {
     }
 
     /// Until when each is valid, as it is used now; the authority as its file says.
-    pub(super) fn shown(&self) -> Vec<Certificate> {
+    pub(crate) fn shown(&self) -> Vec<Certificate> {
         self.shown.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -201,7 +201,7 @@ fn shown(kind: &str, path: &Utf8PathBuf, not_after: Timestamp) -> Certificate {
 
 /// The keys of gossip from the configured secrets, or, where nobody can reach us or the operator does not
 /// care, the one that everybody knows.
-pub(super) fn keyring(keys: Option<&Keys>) -> Result<Keyring, Box<dyn Error + Send + Sync>> {
+pub(crate) fn keyring(keys: Option<&Keys>) -> Result<Keyring, Box<dyn Error + Send + Sync>> {
     let Some(keys) = keys else { return Ok(Keyring::insecure()?) };
     let flag = match &keys.gossip {
         GossipKeys { seal: SecretSource::AuthorityKey(_), open: None } => keys::CA_KEY.decl.name,

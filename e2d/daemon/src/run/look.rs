@@ -2,16 +2,18 @@
 
 use super::act::Hands;
 use super::cloud;
-use super::describe::{archives, chain, closed, trouble};
-use super::fact::{EtcdLook, Fact, Mark, StoreLook};
-use super::record;
+use super::describe::{archives, chain, closed, damaged, trouble};
+use super::fact::{EtcdLook, Fact, Lifecycle, Mark, StoreLook};
 use super::setting::Setting;
+use super::{pace, record};
 use crate::admin::v1;
+use crate::config::store::StoreUrl;
 use crate::metrics::Drilled;
 use e2d_backup::archive::{DrillResult, Took};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::lineage;
 use e2d_core::id::{Digest, LineageId, Revision};
+use e2d_core::lifecycle::Readiness;
 use e2d_core::lineage::Lineage;
 use e2d_core::observe::{ArchiveSeen, DrillSeen, Member, Status, StoreView, Trouble, Version};
 use e2d_core::plan::changes::Recording;
@@ -22,12 +24,14 @@ use e2d_etcd::durable;
 use e2d_etcd::launch::Gate;
 use e2d_etcd::observe::{Ask, Observation, Observer};
 use e2d_etcd::scrape::Metrics;
+use e2d_etcd::stall::Stall;
 use e2d_gossip::{KeyFit, Keyring};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, mpsc, watch};
+use tokio::time::Instant;
 use tokio_util::task::{AbortOnDropHandle, TaskTracker};
 
 /// How often our etcd is looked at while it does not serve: how soon it is known to serve.
@@ -56,6 +60,8 @@ pub(super) struct Looks {
     pub(super) changes: watch::Sender<Option<Recording>>,
     /// Which machines to ask the cloud about.
     pub(super) machines: watch::Sender<BTreeSet<String>>,
+    /// This node's state, for the lifecycle hooks.
+    pub(super) lifecycle: watch::Sender<Lifecycle>,
 }
 
 /// How much happens in the cluster.
@@ -88,18 +94,30 @@ pub(super) fn start(
     if let Some(program) = setting.config.health.cloud_program.clone() {
         tasks.spawn(cloud::look(program, facts.clone(), doubted));
     }
-    Looks { store, etcd, changes, machines }
+    let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));
+    #[cfg(feature = "ec2")]
+    super::ec2::start(setting, facts, machines.subscribe(), lifecycle.subscribe(), tasks);
+    Looks { store, etcd, changes, machines, lifecycle }
 }
 
 async fn look_at_store(setting: Arc<Setting>, facts: mpsc::Sender<Fact>, mut pace: watch::Receiver<(Duration, u64)>) {
     let Some(store) = setting.store.clone() else { return };
     let reader = Reader::new(store, setting.archive_keys.clone(), MOST_ARCHIVES);
-    let eye = Arc::new(Mutex::new(Eye { reader, told: Told::default() }));
+    let eye = Arc::new(Mutex::new(Eye { reader, told: Told::default(), listing: None }));
+    let is_metered = matches!(setting.config.site.store, StoreUrl::Bucket(_));
+    let (mut previous, mut changed_at) = (None, Instant::now());
     loop {
         // Whoever asks for another look from here on gets one: this may not show what he wants to see.
-        let (every, asked) = *pace.borrow_and_update();
+        let (mut every, asked) = *pace.borrow_and_update();
+        let mut ttl = Duration::ZERO;
+        if previous.replace((every, asked)) != Some((every, asked)) {
+            changed_at = Instant::now();
+        } else if is_metered {
+            ttl = pace::listing_ttl(every, changed_at.elapsed());
+            every = pace::poll_interval(every, changed_at.elapsed());
+        }
         let (eye, keyring) = (eye.clone(), setting.keyring());
-        let mut looking = tokio::spawn(async move { look_once(&mut *eye.lock().await, &keyring).await });
+        let mut looking = tokio::spawn(async move { look_once(&mut *eye.lock().await, &keyring, ttl).await });
         // One look at a time: a store that hangs holds the thread that waits for it, and more would hold all there are.
         loop {
             let (look, is_over) = match tokio::time::timeout(STORE_WITHIN, &mut looking).await {
@@ -122,6 +140,15 @@ async fn look_at_store(setting: Arc<Setting>, facts: mpsc::Sender<Fact>, mut pac
 pub(super) struct Eye {
     reader: Reader,
     told: Told,
+    listing: Option<Listing>,
+}
+
+/// The last listing of the backups.
+struct Listing {
+    at: Instant,
+    /// The version of the lineage object at that time.
+    version: Option<e2d_backup::store::Version>,
+    contents: Contents,
 }
 
 /// What is wrong in a store that can be used all the same. It is said when it begins, and not at each look.
@@ -149,10 +176,20 @@ impl Told {
 }
 
 /// One look: the lineage object, then what else there is. Empty is said only when both were reached.
-pub(super) async fn look_once(eye: &mut Eye, keyring: &Keyring) -> Result<StoreLook, Trouble> {
+/// A listing younger than `ttl` is reused while the lineage object is unchanged.
+async fn look_once(eye: &mut Eye, keyring: &Keyring, ttl: Duration) -> Result<StoreLook, Trouble> {
+    // Taken first, so that a failed poll leaves nothing to reuse.
+    let cached = eye.listing.take();
     let object = lineage::read(&**eye.reader.store()).await.map_err(|error| trouble(&error))?;
-    let contents = eye.reader.read().await.map_err(|error| trouble(&error))?;
-    eye.told.tell(&eye.reader.store().describe(), &contents);
+    let version = object.as_ref().map(|object| object.version.clone());
+    let listing = match cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl) {
+        Some(cached) => cached,
+        None => {
+            Listing { at: Instant::now(), version, contents: eye.reader.read().await.map_err(|error| trouble(&error))? }
+        }
+    };
+    let contents = &eye.listing.insert(listing).contents;
+    eye.told.tell(&eye.reader.store().describe(), contents);
     let mut mark = Mark::Newest;
     let lineage = match object {
         None => None,
@@ -163,14 +200,14 @@ pub(super) async fn look_once(eye: &mut Eye, keyring: &Keyring) -> Result<StoreL
         }
     };
     let whose = lineage.as_ref().map(|(lineage, _)| lineage.lineage);
-    let seen = archives(&contents);
+    let seen = archives(contents);
     let counts = |archive: &&ArchiveSeen| {
         archive.verified && lineage.as_ref().is_some_and(|(lineage, _)| archive.counts_for(lineage))
     };
     let newest = seen.iter().filter(counts).max_by_key(|archive| (archive.epoch, archive.revision));
     let newest = newest.and_then(|newest| contents.find(newest.id));
     let verified_at = newest.map(|listed| listed.archive.manifest.created_at);
-    let drilled = last_drill(&contents, whose, Timestamp::now());
+    let drilled = last_drill(contents, whose, Timestamp::now());
     let drill = drilled.as_ref().map(|Drilled { epoch, drill, .. }| DrillSeen {
         epoch: *epoch,
         ago: apart(Timestamp::now(), drill.ended_at),
@@ -180,7 +217,8 @@ pub(super) async fn look_once(eye: &mut Eye, keyring: &Keyring) -> Result<StoreL
         lineage,
         drill,
         archives: seen,
-        closed: closed(&contents),
+        closed: closed(contents),
+        damaged: damaged(contents),
         others: contents.others(),
         ..StoreView::default()
     };
@@ -312,6 +350,7 @@ async fn look_at_etcd(
     let mut observer = Observer::new(client.clone(), setting.data_dir.clone());
     let mut trimmed_at = setting.now();
     let mut hash = Hash::default();
+    let mut stall = Stall::default();
     loop {
         // What changes during a look is a reason for the next.
         stir.mark_unchanged();
@@ -329,6 +368,8 @@ async fn look_at_etcd(
             let mut look = translate(&seen);
             look.free_bytes = durable::free_bytes(&setting.data_dir).ok();
             serves = look.members.is_some();
+            let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
+            look.stalled = stall.poll(child.pid(), &setting.data_dir, now, serves, metrics);
             if child.gate() == Gate::Gated && serves {
                 let marker = client.marker().await.ok();
                 look.marker = marker.map(|value| String::from_utf8_lossy(&value.unwrap_or_default()).into_owned());

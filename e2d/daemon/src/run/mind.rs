@@ -5,7 +5,9 @@ mod counts;
 mod etcd;
 mod holds;
 mod orders;
+mod polling;
 mod sums;
+mod termination;
 mod upkeep;
 
 use super::act::Hands;
@@ -16,7 +18,7 @@ use super::look::{Looks, Stir};
 use super::setting::Setting;
 use super::talk::{self, Talk};
 use crate::metrics::{Numbers, Picture};
-use e2d_core::action::{Action, Kind, Refusal};
+use e2d_core::action::{Action, Kind, Refusal, StopReason};
 use e2d_core::id::{BootId, Epoch, NodeId, Nonce};
 use e2d_core::observe::{Gate, Process, Seen, World};
 use e2d_core::plan::{self, Plan, TRACKS, Track, Verdict};
@@ -77,6 +79,7 @@ impl RefusedRun {
 }
 
 /// The mind.
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(super) struct Mind {
     setting: Arc<Setting>,
     hands: Arc<Hands>,
@@ -100,6 +103,9 @@ pub(super) struct Mind {
     stirred_at: Moment,
     ready: bool,
     again: bool,
+    /// Whether a signal asked the process to exit.
+    exits: bool,
+    polling: polling::Polling,
     watched_at: Moment,
     holds: Holds,
     orders: Orders,
@@ -152,6 +158,8 @@ impl Mind {
             stirred_at: Moment::default(),
             ready: false,
             again: false,
+            exits: false,
+            polling: polling::Polling::default(),
             watched_at: Moment::default(),
             holds,
             orders: Orders::default(),
@@ -181,7 +189,7 @@ impl Mind {
             let is_idle = self.is_idle(Track::Node) && self.is_idle(Track::Drill);
             if self.world.stopping && self.world.runs().is_none() && is_idle {
                 self.talk.leave().await;
-                return Ending::Stopped;
+                return self.await_shutdown(&mut inbox).await;
             }
             // An archive that is cut off leaves nothing that looks whole, and is taken anew.
             if self.again && !self.world.stopping && self.is_idle(Track::Node) && self.is_idle(Track::Members) {
@@ -190,7 +198,7 @@ impl Mind {
                 while let Ok(fact) = inbox.try_recv() {
                     self.learn(fact).await;
                 }
-                if !self.world.stopping {
+                if !self.exits {
                     return Ending::Again;
                 }
             }
@@ -227,10 +235,21 @@ impl Mind {
             Fact::Exited(cause) => self.exited(cause),
             // What was written since is not in it.
             Fact::Store { asked, look } if asked < self.wrote && look.is_ok() => {}
-            Fact::Store { look, .. } => self.learn_store(*look),
+            Fact::Store { asked, look } => {
+                if look.is_ok() {
+                    self.polling.completed = asked;
+                }
+                self.learn_store(*look);
+            }
             Fact::Data(data) => self.world.see_data(data),
             Fact::Machine(name) => self.world.me.instance = Some(name),
             Fact::Ended(machines) => self.world.end_machines(machines),
+            Fact::Zone(zone) => self.world.me.zone = Some(zone),
+            Fact::Zones(zones) => self.world.cloud.zones = Some(zones),
+            Fact::Launch(launch) => self.world.me.launch = Some(launch),
+            Fact::Instances(listing) => self.world.see_instances(listing),
+            Fact::Terminating { cause, grace } => self.notice_termination(cause, grace),
+            Fact::TerminationCancelled => self.world.terminating = None,
             Fact::Gossip(view) => {
                 self.count_deaths(&view);
                 let told = talk::take_in(&mut self.world, &view, &mut self.heard);
@@ -250,13 +269,15 @@ impl Mind {
             Fact::Recorded(recorded) => self.recorded(recorded),
             Fact::Reload => self.reload().await,
             Fact::Restoring(bytes) => self.world.restoring(Some(bytes)),
-            Fact::Again => self.again = true,
-            Fact::Stop => {
-                tracing::info!("stopping");
-                self.world.stopping = true;
-                self.hands.hurry();
-            }
+            Fact::Again => self.again = !self.exits,
+            Fact::Stop => self.exit(),
         }
+    }
+
+    fn stop(&mut self) {
+        tracing::info!("stopping");
+        self.world.stopping = true;
+        self.hands.hurry();
     }
 
     fn is_idle(&self, track: Track) -> bool {
@@ -296,6 +317,7 @@ impl Mind {
             (Action::AddLearner { node, .. }, Outcome::Added(member)) => {
                 self.world.sponsor(*member, *node);
             }
+            (Action::Stop { why: StopReason::Hung }, _) => self.world.hung(),
             (Action::Disarm, _) => self.disarmed(),
             (Action::Compact { to }, _) => self.world.compacted(*to),
             (Action::Defragment { member, .. }, Outcome::Defragmented(done)) => self.defragmented(*member, *done),
@@ -320,7 +342,8 @@ impl Mind {
         }
         self.answer_order(track, outcome);
         let stores = [Kind::WriteLineage, Kind::Archive, Kind::Conserve, Kind::ReadBack, Kind::Import, Kind::Drill];
-        if stores.contains(&action.kind()) {
+        // A failed restore may have marked its snapshot as damaged.
+        if stores.contains(&kind) || (kind == Kind::Restore && matches!(outcome, Outcome::Failed(_))) {
             self.looked += 1;
             self.wrote = self.looked;
         }
@@ -421,15 +444,18 @@ impl Mind {
     /// Plans, tells what changed, and begins what is to be done.
     async fn think(&mut self) -> Option<Refusal> {
         self.world.entropy = rand::random();
+        self.follow_lifecycle();
         let plan = plan::plan(&self.world);
         let (order, sum) = (self.holds.told(self.world.now), self.sums.agreement.mine.as_ref());
         self.talk.tell(&self.world, &plan, order.as_ref(), sum).await;
         self.talk.ask(&self.world);
         self.count_verdicts(&plan.report);
         self.count_changes(plan.recording);
+        self.note_degraded(&plan.report);
         self.publish(&plan.report);
         let acts: Vec<(Track, Action)> = plan.acts().map(|(track, action)| (track, action.clone())).collect();
         self.looks.changes.send_if_modified(|before| std::mem::replace(before, plan.recording) != plan.recording);
+        let awaits_listing = self.awaits_listing(plan.node.as_ref());
         let Plan { look_every, report, .. } = plan;
         self.tell_changes(&report);
         self.call_for_space(&report);
@@ -437,10 +463,7 @@ impl Mind {
         self.note_stirring(&report);
         let doubted = safety::doubted_machines(&self.world);
         self.looks.machines.send_if_modified(|before| std::mem::replace(before, doubted.clone()) != doubted);
-        self.looks.store.send_if_modified(|pace| {
-            let next = (look_every, self.looked);
-            std::mem::replace(pace, next) != next
-        });
+        self.pace_polling(look_every);
         let decisions = report.lines.into_iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
         let mut names = decisions.map(|line| line.decision);
         // What a person ordered comes before what the plan would do.
@@ -456,7 +479,8 @@ impl Mind {
                 self.note(name, format!("refuse to run: {why}"), "ended, with exit code 78".to_owned());
                 return Some(why);
             }
-            if self.is_idle(track) && (!self.again || self.world.stopping) {
+            let is_deferred = track == Track::Node && awaits_listing;
+            if self.is_idle(track) && !is_deferred && (!self.again || self.world.stopping) {
                 if !matches!(action, Action::Recall(_)) {
                     tracing::info!(decision = name, act = %action, "acting");
                 }

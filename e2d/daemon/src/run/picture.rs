@@ -6,6 +6,7 @@ use super::setting::Setting;
 use super::{look, offline};
 use crate::admin::v1::{ClientFiles, Database, Failure, Hold, Member, Peer, StatusReply, Store};
 use crate::config::Security;
+use crate::degraded::Code;
 use crate::metrics::Numbers;
 use camino::Utf8Path;
 use e2d_core::id::MemberId;
@@ -13,8 +14,8 @@ use e2d_core::lineage::Recorded;
 use e2d_core::observe::{Gate, World};
 use e2d_core::plan::{Verdict, changes};
 use e2d_core::report::Report;
-use e2d_core::safety;
 use e2d_core::word::EtcdWord;
+use e2d_core::{cloud, lifecycle, safety};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -25,7 +26,7 @@ const UNFIT: &str = "a backup failed when it was restored for practice, and coun
 /// The picture of one moment.
 pub(super) fn paint(setting: &Setting, world: &World, report: &Report, numbers: &Numbers) -> StatusReply {
     let status = world.status();
-    let said = |wanted: fn(&Verdict) -> bool| {
+    let said = |wanted: fn(&Verdict) -> bool| -> Vec<String> {
         report.lines.iter().filter(|line| wanted(&line.verdict)).map(ToString::to_string).collect()
     };
     StatusReply {
@@ -50,7 +51,10 @@ pub(super) fn paint(setting: &Setting, world: &World, report: &Report, numbers: 
         peers: peers(world),
         store: store(setting, world, numbers),
         acts: said(|verdict| matches!(verdict, Verdict::Act(_))),
-        waits: said(|verdict| matches!(verdict, Verdict::Wait(_))),
+        waits: [said(|verdict| matches!(verdict, Verdict::Wait(_))), instance_waits(world)].concat(),
+        degraded: setting.degraded.conditions(),
+        instance: world.me.instance.clone().unwrap_or_default(),
+        zone: world.me.zone.clone().unwrap_or_default(),
         failures: world
             .failures
             .iter()
@@ -68,7 +72,7 @@ pub(super) fn paint(setting: &Setting, world: &World, report: &Report, numbers: 
             .into_iter()
             .chain(setting.former())
             .chain(setting.lacks.clone())
-            .chain(setting.dangers())
+            .chain(setting.degraded.messages(Code::LifecycleRuleDangerous))
             .chain(numbers.drilled.as_ref().filter(|drilled| drilled.drill.fault().is_some()).map(|_| UNFIT.to_owned()))
             .collect(),
         down: false,
@@ -82,6 +86,15 @@ pub(super) fn paint(setting: &Setting, world: &World, report: &Report, numbers: 
             full_in_seconds: numbers.full_in.map(|left| left.as_secs()),
         }),
     }
+}
+
+/// Describes what this node waits for from EC2, and its own termination.
+fn instance_waits(world: &World) -> Vec<String> {
+    if world.terminating.is_some() && world.stopping {
+        return vec!["termination: this instance is being terminated".to_owned()];
+    }
+    let own = lifecycle::delay(world).map(|delay| format!("termination: {delay}"));
+    cloud::explain(world).into_iter().map(|line| format!("ec2: {line}")).chain(own).collect()
 }
 
 /// A server's certificate serves its clients too: it is issued for both.

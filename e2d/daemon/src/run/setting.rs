@@ -7,6 +7,7 @@ use crate::cli::exit::{Exit, Failure};
 use crate::config::store::StoreUrl;
 use crate::config::value::Size;
 use crate::config::{Config, Security, Site};
+use crate::degraded::Degraded;
 use crate::drill;
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -20,12 +21,15 @@ use e2d_etcd::programs::Installed;
 use e2d_gossip::Keyring;
 use e2d_pki::IdentityError;
 use rustix::fs::FlockOperation;
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::fs::File;
 use std::io;
+use std::net::SocketAddr;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
+use tokio::sync::watch;
 
 /// The setting of one run.
 pub(super) struct Setting {
@@ -49,9 +53,12 @@ pub(super) struct Setting {
     pub(super) policy: Policy,
     /// The certificates, if there are keys.
     pub(super) certificates: Option<Certificates>,
+    /// Conditions that put the cluster at risk.
+    pub(super) degraded: Degraded,
+    /// Gossip addresses from peer discovery.
+    pub(super) discovered: watch::Sender<BTreeSet<SocketAddr>>,
     keyring: RwLock<Keyring>,
     former: RwLock<Option<String>>,
-    dangers: RwLock<Vec<String>>,
     epoch: Instant,
     _lock: File,
 }
@@ -100,7 +107,8 @@ impl Setting {
             certificates,
             keyring: RwLock::new(keyring),
             former: RwLock::new(None),
-            dangers: RwLock::default(),
+            degraded: Degraded::default(),
+            discovered: watch::Sender::default(),
             epoch: Instant::now(),
             _lock: lock,
         })
@@ -134,20 +142,6 @@ impl Setting {
     /// What a person can do about an etcd that runs with a former setting, if ours does.
     pub(super) fn former(&self) -> Option<String> {
         self.former.read().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    /// What in the store's own setting deletes backups.
-    pub(super) fn dangers(&self) -> Vec<String> {
-        self.dangers.read().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    /// Says so, when it is new.
-    pub(super) fn set_dangers(&self, dangers: Vec<String>) {
-        let before =
-            std::mem::replace(&mut *self.dangers.write().unwrap_or_else(PoisonError::into_inner), dangers.clone());
-        for danger in dangers.into_iter().filter(|danger| !before.contains(danger)) {
-            tracing::warn!(danger, "something else deletes backups");
-        }
     }
 
     /// Says so, or that it is over.
@@ -266,8 +260,9 @@ fn me(config: &Config, data_dir: &Utf8Path) -> Me {
         peer_url: format!("{scheme}://{}", config.network.peer()),
         client_url: format!("{scheme}://{}", config.network.client()),
         machine: std::fs::read_to_string("/etc/machine-id").map(|id| id.trim().to_owned()).unwrap_or_default(),
-        mounted: datadir::is_mount(data_dir).unwrap_or(false),
+        mounted: config.site.data_disk.is_some() || datadir::is_mount(data_dir).unwrap_or(false),
         instance: None,
+        launch: None,
         zone: None,
     }
 }
@@ -282,6 +277,7 @@ fn policy(config: &Config, has_store: bool) -> Policy {
         has_store,
         replace_after: config.health.replace_after,
         recovers: config.health.recovers,
+        discovers: config.cluster.discovery().is_some(),
         resumes: config.health.resumes,
         imports: config.health.imports,
         follows: config.health.follows,

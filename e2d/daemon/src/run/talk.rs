@@ -253,13 +253,15 @@ async fn seek(setting: Arc<Setting>, gossip: Gossip, known: BTreeSet<SocketAddr>
     use crate::config::address::SeedHost;
     let mut names: BTreeMap<String, BTreeSet<SocketAddr>> = BTreeMap::new();
     let mut view = gossip.view();
+    let mut discovered = setting.discovered.subscribe();
     let all = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
         let given = setting.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
             SeedHost::Name(_) => None,
         });
-        let seeds: BTreeSet<SocketAddr> =
+        let mut seeds: BTreeSet<SocketAddr> =
             known.iter().copied().chain(given).chain(names.values().flatten().copied()).collect();
+        seeds.extend(setting.discovered.borrow().iter());
         seeds.into_iter().filter(|seed| *seed != setting.config.network.gossip()).collect()
     };
     loop {
@@ -278,6 +280,7 @@ async fn seek(setting: Arc<Setting>, gossip: Gossip, known: BTreeSet<SocketAddr>
         gossip.seeds(all(&names)).await;
         tokio::select! {
             () = tokio::time::sleep(RESOLVE_EVERY) => {}
+            _ = discovered.changed() => {}
             gone = async { while view.changed().await.is_ok() {} } => return gone,
         }
     }

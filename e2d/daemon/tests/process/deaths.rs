@@ -107,6 +107,9 @@ const MARK: &str = "written-by-a-client";
 
 /// What a request does, and to what.
 fn kind(method: &str, path: &str) -> String {
+    if method == "POST" && path.trim_end_matches('/') == "/store" {
+        return "DELETE segment".to_owned();
+    }
     let object = match path.trim_start_matches("/store/").split('/').next().unwrap_or_default() {
         "archives" => format!("archive.{}", path.rsplit('.').next().unwrap_or_default()),
         "segments" => "segment".to_owned(),

@@ -2,6 +2,7 @@
 //! processes on loopback addresses of their own, with real etcd servers.
 
 mod changes;
+mod damage;
 mod deaths;
 mod disks;
 mod doors;

@@ -49,7 +49,7 @@ fn the_manual_has_a_page_for_every_verb_and_a_heading_for_every_flag() {
         verbs.contains(&vec!["step-down".to_owned()])
             && verbs.contains(&vec!["snapshot".to_owned(), "list".to_owned()])
     );
-    assert!(!verbs.iter().any(|verb| verb[0] == "generate"));
+    assert!(verbs.iter().any(|verb| verb == &["generate", "iam-policy"]));
     let page = fs::read_to_string(folder.path().join("man/e2d-run.1")).unwrap().replace('\\', "");
     for key in keys().iter().filter(|key| key["name"] != "verbose") {
         assert!(page.contains(&format!("--{}", key["name"].as_str().unwrap())), "{key}");

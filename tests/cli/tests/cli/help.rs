@@ -21,7 +21,7 @@ fn every_verb_has_help() {
 #[test]
 fn short_help_leaves_out_what_is_refused() {
     let ended = e2d(&["run", "-h"]);
-    assert!(ended.stdout.contains("--snapshot-url") && !ended.stdout.contains("--peer-discovery"));
+    assert!(ended.stdout.contains("--snapshot-url") && !ended.stdout.contains("--do-access-token"));
     let ended = e2d(&["run", "--help"]);
     assert!(ended.stdout.contains("--snapshot-kms-key"));
 }

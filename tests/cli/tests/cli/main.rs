@@ -1,6 +1,7 @@
 //! The command line as an operator sees it.
 #![cfg(test)]
 
+mod aws;
 mod backups;
 mod certificates;
 mod env;
@@ -40,11 +41,17 @@ fn strings(value: &serde_json::Value) -> Vec<&str> {
 fn verbs(folder: &Path) -> Vec<Vec<String>> {
     let ended = Run::new(folder, ["generate", "man", "--dir", "man"]).end();
     assert_eq!((ended.code, ended.stdout.as_str(), ended.stderr.as_str()), (0, "", ""));
-    // A page is called e2d-snapshot-list.1, and one verb has a dash of its own.
+    // A page is called e2d-snapshot-list.1, and two commands have a dash in their name.
     let page = |entry: std::io::Result<std::fs::DirEntry>| entry.unwrap().file_name().into_string().unwrap();
     let pages = std::fs::read_dir(folder.join("man")).unwrap().map(page);
-    let names =
-        pages.filter_map(|page| Some(page.strip_prefix("e2d-")?.strip_suffix(".1")?.replace("step-down", "step_down")));
+    let names = pages.filter_map(|page| {
+        Some(
+            page.strip_prefix("e2d-")?
+                .strip_suffix(".1")?
+                .replace("step-down", "step_down")
+                .replace("iam-policy", "iam_policy"),
+        )
+    });
     let mut verbs: Vec<Vec<String>> =
         names.map(|name| name.split('-').map(|verb| verb.replace('_', "-")).collect()).collect();
     verbs.sort();

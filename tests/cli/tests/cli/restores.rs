@@ -129,6 +129,7 @@ pub(crate) fn lineage(state: LineageState) -> Lineage {
         member: MemberId(0xd),
         peer_url: "http://10.0.0.1:2380".into(),
         instance: None,
+        launch: None,
         machine: None,
         mounted: false,
         learner: false,

@@ -51,10 +51,12 @@ pub enum Story {
     Outages,
     /// A cluster begins with the backup of another program, while processes and the store come and go, and loses all its disks later.
     Imported,
+    /// Instances are terminated, stopped or missing from EC2 listings, with no operator: see [`crate::ec2`].
+    Ec2,
 }
 
 /// All of them.
-pub const ALL: [Story; 17] = [
+pub const ALL: [Story; 18] = [
     Story::Any,
     Story::AllLost,
     Story::PartedRestore,
@@ -72,6 +74,7 @@ pub const ALL: [Story; 17] = [
     Story::TwoHalves,
     Story::Outages,
     Story::Imported,
+    Story::Ec2,
 ];
 
 impl Story {
@@ -84,6 +87,7 @@ impl Story {
         match self {
             Self::Any | Self::Nothing => setup,
             Self::AllLost | Self::LostInTheDark | Self::PartedBirth | Self::Outages | Self::Endings => plain,
+            Self::Ec2 => Setup { size: 3, hosts: 6, replace_after: Duration::from_mins(5), ..plain },
             Self::TwoHalves => Setup { size: 3, hosts: 6, ..plain },
             Self::PartedVows => Setup { size: 3, hosts: 5, has_store: false, ..plain },
             Self::PartedRestore | Self::PartedSpares | Self::LaggingRecord | Self::Unseen => {
@@ -128,6 +132,7 @@ impl Story {
             Self::TwoHalves => two_halves(sim),
             Self::Outages => outages(sim),
             Self::Imported => imported(sim),
+            Self::Ec2 => crate::ec2::faults(sim),
         };
         let last = drawn.iter().map(|(when, _)| *when).max().unwrap_or_default();
         plan(sim, drawn);
@@ -144,7 +149,7 @@ fn some_host(sim: &mut Sim) -> usize {
     sim.rng.random_range(0..sim.setup.size)
 }
 
-fn part(at: Duration, left: &[usize], right: &[usize]) -> Drawn {
+pub(crate) fn part(at: Duration, left: &[usize], right: &[usize]) -> Drawn {
     let both = |(a, b): (usize, usize)| [(at, Fault::Cut(a, b)), (at, Fault::Cut(b, a))];
     left.iter().flat_map(|a| right.iter().map(move |b| (*a, *b))).flat_map(both).collect()
 }

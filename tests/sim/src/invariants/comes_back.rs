@@ -7,6 +7,7 @@
 //! whether the bytes set aside in quarantine can be read.
 
 use super::one_cluster;
+use crate::faults::stories::Story;
 use crate::ledger;
 use crate::setup::{Begin, Sharing};
 use crate::sim::Sim;
@@ -64,6 +65,9 @@ fn record_is_right(sim: &Sim) -> bool {
 #[must_use]
 pub fn judge(sim: &Sim) -> End {
     let person = |why: &str| End::Person(why.into());
+    if sim.setup.story == Story::Ec2 {
+        return End::Broken(format!("S13: not healed without an operator: {}", reports(sim)));
+    }
     if sim.setup.begin == Begin::OldBackups {
         return person("backups of another program, and no lineage");
     }

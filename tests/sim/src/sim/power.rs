@@ -74,7 +74,8 @@ impl Sim {
             learner_patience: Duration::from_secs(15),
             archive_interval: if self.setup.story == Story::Outlived { HOUR } else { Duration::from_secs(15) },
             prune_interval: Duration::from_secs(20),
-            recovers: self.setup.mutant.is_none() && self.setup.seed.is_multiple_of(2),
+            recovers: self.setup.story == Story::Ec2
+                || (self.setup.mutant.is_none() && self.setup.seed.is_multiple_of(2)),
             resumes: self.setup.mutant.is_none() && self.setup.seed % 7 == 1,
             ..Policy::default()
         };

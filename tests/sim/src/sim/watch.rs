@@ -58,6 +58,7 @@ impl Sim {
     pub(super) fn observe(&mut self, h: usize, boot: BootId) {
         self.queue.after(Duration::from_millis(250), Event::Observe(h, boot));
         self.note_exit(h);
+        crate::ec2::poll(self, h);
         let tick = self.tick;
         let serving = self.serving(h).map(|applied| (applied.seats.clone(), applied.keys.marked));
         let host = &mut self.hosts[h];

@@ -35,6 +35,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, shelf: &Shelf) -> R
         archive: source.listed.archive.id.to_string(),
         revision: source.revision.0,
         dry_run: !args.yes,
+        force: false,
     };
     let reply = ending::order(&socket, request).await?;
     let mut picture = Picture::new(shelf, &source, Some(&running));

@@ -2,7 +2,8 @@
 
 use super::table;
 use crate::config::address::{self, Seed};
-use crate::config::key::{Decl, Effect, Key, Section, Shape};
+use crate::config::discovery::{self, Discovery, Hooks};
+use crate::config::key::{Decl, Key, Section, Shape};
 use crate::config::problem::Fault;
 use crate::config::span;
 use crate::config::value::{self, Size};
@@ -23,16 +24,8 @@ fn seconds(text: &str) -> Result<Duration, Fault> {
     span::at_least(SECOND, text)
 }
 
-fn discovery(text: &str) -> Result<(), Fault> {
-    let hint =
-        "list the nodes with --bootstrap-addrs; DNS names are resolved again while anybody is missing".to_owned();
-    let unsupported = |reason| Err(Fault { hint: Some(hint), ..Fault::unsupported(reason) });
-    match text.split_once(':').map_or(text, |(kind, _)| kind) {
-        "aws-autoscaling-group" | "ec2-tags" => unsupported("discovery by AWS comes with a later version"),
-        "do-tags" => unsupported("discovery by DigitalOcean is gone for good"),
-        _ => Err(Fault::new("unknown kind of discovery")),
-    }
-}
+/// [`PEER_DISCOVERY`] with its parsed value.
+pub static DISCOVERY: Key<Discovery> = PEER_DISCOVERY.decl.read_by(discovery::parse);
 
 /// Whether nobody has to be asked.
 fn auto(text: &str) -> Result<bool, Fault> {
@@ -58,7 +51,7 @@ table! {
         .short('n')
         .default("1")
         .old_default("1")
-        .detail("3 survives the loss of one node, 5 of two. More than 1 needs `bootstrap-addrs`.")
+        .detail("3 survives the loss of one node, 5 of two. More than 1 needs `bootstrap-addrs` or `peer-discovery`.")
         .allowed("1, 3 or 5", "3")
         .read_by(value::size);
 
@@ -74,11 +67,25 @@ table! {
         .read_by(seed);
 
     /// How to find the others in a cloud.
-    PEER_DISCOVERY: () = Decl::new(Section::Cluster, "peer-discovery", "KIND[:...]", "How to find other nodes in a cloud")
+    PEER_DISCOVERY: () = Decl::new(Section::Cluster, "peer-discovery", "KIND[:...]", "Discover the other nodes through EC2")
         .old_default("none")
-        .allowed("nothing in this version", "")
-        .effect(Effect::Later("list the nodes with --bootstrap-addrs"))
-        .read_by(discovery);
+        .detail(
+            "`aws-autoscaling-group` finds the instances of this instance's group, or of the named groups. `ec2-tags` finds the \
+             instances that have all the tags; keys may contain `:`. With discovery, e2d also takes EC2 instance state as proof \
+             that a member is gone, spreads members over availability zones, and drains the node before its instance is terminated.",
+        )
+        .allowed("aws-autoscaling-group[:NAME,...] or ec2-tags:KEY=VALUE,...", "aws-autoscaling-group")
+        .read_by(|text| discovery::parse(text).map(drop));
+
+    /// The lifecycle hooks to complete.
+    LIFECYCLE_HOOKS: Hooks = Decl::new(Section::Cluster, "lifecycle-hooks", "NAME,...", "Auto Scaling lifecycle hooks that e2d completes")
+        .default("auto")
+        .detail(
+            "`auto` selects the hooks whose name contains `e2d`. A launch hook is completed once the node is a voter or a spare of a \
+             healthy cluster; a termination hook once etcd has stopped and the last delta is stored. Applies only with `peer-discovery`.",
+        )
+        .allowed("auto, none, or hook names separated by commas", "etcd-launch,etcd-terminate")
+        .read_by(discovery::hooks);
 
     /// How often slow checks run.
     HEALTH_CHECK_INTERVAL: Duration = Decl::new(
@@ -104,7 +111,7 @@ table! {
         .old_default("5m")
         .detail(
             "Silent both in gossip and in etcd. It does not apply where there is better proof of death, such as a new node \
-             on the dead one's address, or the word of the cloud (`cloud-program`).",
+             on the dead one's address, or the word of the cloud (`peer-discovery`, `cloud-program`).",
         )
         .allowed("a duration from 1s to 365d", "5m")
         .read_by(seconds);
@@ -116,11 +123,11 @@ table! {
         "POLICY",
         "Who decides when the majority is lost",
     )
-        .default("ask")
+        .found("`auto` with `peer-discovery` and a backup store, else `ask`")
         .detail(
             "With `ask`, the survivors' data stays untouched, and `e2d status` says what can be done. With `auto`, the cluster goes on from \
              the newest data that is left as soon as every other member is proved gone, by its successor on the same address, \
-             by its own word or by the cloud's (`cloud-program`). Never on silence. It needs a store.",
+             by its own word or by the cloud's (`peer-discovery`, `cloud-program`). Never on silence. It needs a store.",
         )
         .allowed("ask or auto", "auto")
         .read_by(auto);
@@ -132,7 +139,7 @@ table! {
         "FILE",
         "Program that tells which machines are gone for good, so that silence need not be waited for",
     )
-        .found("none: the cloud is not asked")
+        .found("none: with `peer-discovery`, e2d queries EC2 itself")
         .detail(
             "Called without arguments it prints what the cloud calls this machine. Called with such names, its own first, it prints a line for each: \
              `NAME running`, or `NAME gone` where the machine can never start again. That is believed only if the same answer shows this machine \

@@ -32,7 +32,7 @@ fn metrics(text: &str) -> Result<Listen, Fault> {
 table! {
     /// The one address that the others reach this node by.
     HOST: IpAddr = Decl::new(Section::Network, "host", "IP", "Address that the other nodes reach this one by")
-        .found("without keys 127.0.0.1; with keys the address of the default route's interface")
+        .found("with keys or `peer-discovery`, the address of the default route's interface; else 127.0.0.1")
         .old_default("the first IPv4 address that is not loopback")
         .detail("Every listening address that names no other uses it.")
         .allowed("an IP address of one machine", "10.0.0.1")

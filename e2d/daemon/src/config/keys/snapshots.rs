@@ -9,10 +9,23 @@ use crate::config::store::{self, StoreUrl};
 use crate::config::value;
 use crate::config::{Encryption, KeyKind};
 use camino::Utf8PathBuf;
-use e2d_aws::KmsArn;
+use e2d_aws::{KmsArn, Sse};
+use e2d_backup::store::RuleMode;
 use e2d_core::retention::{Rules, Step};
 use secrecy::SecretString;
 use std::time::Duration;
+
+fn sse(text: &str) -> Result<Sse, Fault> {
+    text.parse::<Sse>().map_err(|error| Fault::new(error.to_string()))
+}
+
+fn rule_mode(text: &str) -> Result<RuleMode, Fault> {
+    match text {
+        "manage" => Ok(RuleMode::Manage),
+        "check" => Ok(RuleMode::Check),
+        _ => Err(Fault::new("unknown mode")),
+    }
+}
 
 fn word(text: &str) -> Result<String, Fault> {
     let is_word = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
@@ -222,6 +235,23 @@ table! {
         )
         .allowed("ARNs of keys separated by commas", "arn:aws:kms:eu-west-1:111122223333:key/1234abcd")
         .read_by(kms);
+
+    /// S3's server-side encryption.
+    SNAPSHOT_SSE: Sse = Decl::new(Section::Snapshots, "snapshot-sse", "MODE", "Server-side encryption to request from S3")
+        .found("the bucket's default encryption")
+        .detail("Set it if the bucket policy requires the header. It is independent of `snapshot-encryption`.")
+        .allowed("AES256, aws:kms, aws:kms:dsse, or the ARN of a KMS key", "AES256")
+        .read_by(sse);
+
+    /// Whether the bucket's lifecycle rules are written.
+    SNAPSHOT_LIFECYCLE: RuleMode = Decl::new(Section::Snapshots, "snapshot-lifecycle", "MODE", "Manage the bucket's lifecycle rules, or only check them")
+        .default("manage")
+        .detail(
+            "Both modes report rules that can expire or archive backups. `manage` also removes Go e2d's expiry rule for this prefix, and adds \
+             rules that clean up incomplete uploads and deleted versions. Use `check` if another tool owns the bucket's rules.",
+        )
+        .allowed("manage or check", "check")
+        .read_by(rule_mode);
 
     /// How long changes are gathered.
     DELTA_INTERVAL: Duration = Decl::new(Section::Snapshots, "delta-interval", "DURATION", "Time for which changes are gathered before they are stored")

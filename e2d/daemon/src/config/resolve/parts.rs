@@ -29,6 +29,7 @@ impl Reader<'_> {
         let etcd_bin_dir = self.path(&keys::ETCD_BIN_DIR);
         let (aws, archive_keys, ca_key) = (self.aws(), self.archive_keys(), self.path(&keys::CA_KEY));
         let (keep, longest) = (self.one(&keys::SNAPSHOT_KEEP), self.one(&keys::SNAPSHOT_RETENTION_TIME));
+        let sse = self.optional(&keys::SNAPSHOT_SSE);
         let (data_dir, _) = data_dir?;
         let store = match (store?, size) {
             (Some((store, _)), _) => store,
@@ -40,6 +41,7 @@ impl Reader<'_> {
             data_disk: data_disk?,
             store,
             aws: aws?,
+            sse: sse?.map(|(sse, _)| sse),
             archive_keys: archive_keys?,
             ca_key: ca_key?,
             keep: match longest?.0 {
@@ -98,8 +100,12 @@ impl Reader<'_> {
     pub(super) fn cluster(&mut self) -> Read<Cluster> {
         let size = self.one(&keys::REQUIRED_CLUSTER_SIZE);
         let seeds = self.many(&keys::BOOTSTRAP_ADDRS);
+        let discovery = self.optional(&keys::DISCOVERY);
         let (size, origin) = size?;
         let seeds = seeds?.into_iter().map(|(seed, _)| seed).collect();
+        if let Some((discovery, _)) = discovery? {
+            return Ok(Cluster { size, seeds, discovery: Some(discovery) });
+        }
         match Cluster::new(size, seeds) {
             Some(cluster) => Ok(cluster),
             None => self.note(Problem::NoPeers { size: size.voters(), origin }),
@@ -168,10 +174,11 @@ impl Reader<'_> {
         Ok(sources.next().map(|seal| GossipKeys { seal, open: sources.next() }))
     }
 
-    pub(super) fn health(&mut self) -> Read<Health> {
+    pub(super) fn health(&mut self, recovers_by_default: bool) -> Read<Health> {
         let interval = self.one(&keys::HEALTH_CHECK_INTERVAL);
         let timeout = self.one(&keys::HEALTH_CHECK_TIMEOUT);
-        let recovers = self.one(&keys::QUORUM_LOSS_POLICY);
+        let recovers = self.optional(&keys::QUORUM_LOSS_POLICY);
+        let hooks = self.one(&keys::LIFECYCLE_HOOKS);
         let cloud_program = self.path(&keys::CLOUD_PROGRAM);
         let resumes = self.one(&keys::RESUME);
         let imports = self.one(&keys::IMPORT);
@@ -179,7 +186,8 @@ impl Reader<'_> {
         Ok(Health {
             check_interval: interval?.0,
             replace_after: timeout?.0,
-            recovers: recovers?.0,
+            recovers: recovers?.map_or(recovers_by_default, |(recovers, _)| recovers),
+            hooks: hooks?.0,
             cloud_program: cloud_program?,
             resumes: resumes?.0,
             imports: imports?.0,
@@ -223,12 +231,14 @@ impl Reader<'_> {
         let drill_interval = self.one(&keys::DRILL_INTERVAL);
         let delta_interval = self.one(&keys::DELTA_INTERVAL);
         let delta_size = self.one(&keys::DELTA_SIZE);
+        let lifecycle = self.one(&keys::SNAPSHOT_LIFECYCLE);
         let delta_bytes = usize::try_from(delta_size?.0).unwrap_or(usize::MAX);
         Ok(Snapshots {
             interval: interval?.0,
             drill_interval: drill_interval?.0,
             delta_interval: delta_interval?.0,
             delta_bytes,
+            lifecycle: lifecycle?.0,
         })
     }
 

@@ -2,13 +2,14 @@
 
 use super::{Hands, RESTORED_DATABASE};
 use crate::admin::order::Receipt;
-use crate::restore::Backup;
+use crate::restore::{Backup, BackupError};
 use crate::run::describe::{self, chain};
 use crate::run::fact::Outcome;
 use crate::run::look::owner;
 use e2d_backup::archive::{self, Archive, ArchiveName, Compression, Manifest, SnapshotForm, Statement};
 use e2d_backup::catalogue::{Damaged, Listed};
 use e2d_backup::keys::Keys;
+use e2d_backup::segment::ReplayError;
 use e2d_backup::store::{Condition, Store, StoreError};
 use e2d_backup::{catalogue, lineage};
 use e2d_core::action::Launch;
@@ -149,14 +150,14 @@ impl Hands {
     }
 
     /// Restores the claim's archive into the empty data directory.
-    pub(super) async fn restore(&self, source: &Source, launch: &Launch) -> Outcome {
-        match self.try_restore(source, launch).await {
+    pub(super) async fn restore(&self, source: &Source, launch: &Launch, world: &World) -> Outcome {
+        match self.try_restore(source, launch, world).await {
             Ok(()) => Outcome::Done,
             Err(error) => Outcome::Failed(error),
         }
     }
 
-    async fn try_restore(&self, source: &Source, launch: &Launch) -> Result<(), String> {
+    async fn try_restore(&self, source: &Source, launch: &Launch, world: &World) -> Result<(), String> {
         let store: &Arc<dyn Store> = self.setting.store.as_ref().ok_or("there is no store")?;
         let programs = self.setting.programs.restore().await.map_err(|error| chain(&error))?;
         let contents = catalogue::read(store, &self.setting.archive_keys).await.map_err(|error| chain(&error))?;
@@ -167,6 +168,26 @@ impl Hands {
         let (keys, archive) = (&self.setting.archive_keys, &listed.archive);
         let backup = Backup { store, keys, archive, revision: source.revision };
         let restored = backup.restore(&programs, &launch, &database, source.bump, &self.fetched_bytes).await;
+        match (&restored, world.node()) {
+            (Err(BackupError::Fetch(error)), Some(node)) if error.is_damage() => {
+                let marked = archive::mark_damaged(
+                    &**store,
+                    archive,
+                    error,
+                    node,
+                    Nonce(rand::random()),
+                    jiff::Timestamp::now(),
+                );
+                if let Err(error) = marked.await {
+                    tracing::warn!(error = chain(&error), "failed to mark the snapshot as damaged");
+                }
+            }
+            (Err(BackupError::Replay(error @ ReplayError::Gap { reaches, .. })), _) if error.is_damage() => {
+                let next = format!("`e2d restore --revision {reaches} --cluster --yes`");
+                return Err(format!("a delta is damaged: {}; to accept the loss: {next}", chain(error)));
+            }
+            _ => {}
+        }
         restored.map(drop).map_err(|error| chain(&error))
     }
 }

@@ -4,7 +4,6 @@ use super::Hands;
 use crate::run::describe::chain;
 use crate::run::fact::Outcome;
 use e2d_backup::lineage;
-use e2d_backup::retention::Pruner;
 use e2d_core::lineage::Lineage;
 use e2d_core::observe::World;
 use std::error::Error;
@@ -20,7 +19,7 @@ impl Hands {
     async fn try_prune(&self, world: &World) -> Result<(), Box<dyn Error + Send + Sync>> {
         let store = self.setting.store.as_ref().ok_or("there is no store")?;
         let place = world.state.place.ok_or("no place in any cluster")?;
-        let mut pruner = Pruner::default();
+        let mut pruner = self.pruner.lock().await;
         let contents = pruner.snapshots(store, &self.setting.archive_keys).await?;
         // Read last: whoever has claimed another epoch since may need what looks superfluous.
         let object = lineage::read(&**store).await?.ok_or("the lineage is gone")?;

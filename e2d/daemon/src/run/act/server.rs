@@ -11,6 +11,7 @@ use e2d_core::time::Moment;
 use e2d_etcd::child;
 use e2d_etcd::client::{AlarmKind, CallError};
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// How long etcd may take to stop in order.
@@ -47,6 +48,11 @@ impl Hands {
     /// the cluster is without a leader for as short as can be.
     pub(super) async fn stop(&self, why: &StopReason, world: &World) -> Outcome {
         let Some(child) = self.child() else { return Outcome::Done };
+        if *why == StopReason::Hung {
+            tracing::warn!(seconds = world.etcd.stalled.as_secs(), "killing hung etcd");
+            child.kill().await;
+            return Outcome::Done;
+        }
         // Where all stop, nobody takes over.
         let heir = operator::heir(world).ok().filter(|_| !matches!(why, StopReason::Sealing(_)));
         let mut still_leads = false;
@@ -66,9 +72,14 @@ impl Hands {
         }
         // Before a sealed disk is kept as a whole, it may be gone.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            self.store_rest(world).await;
+            self.unflushed.store(!self.store_rest(world).await, Ordering::Relaxed);
         }
         Outcome::Done
+    }
+
+    /// Retries the final flush if it failed. Returns whether nothing is left to store.
+    pub(in crate::run) async fn retry_flush(&self, world: &World) -> bool {
+        !self.unflushed.load(Ordering::Relaxed) || self.store_rest(world).await
     }
 
     /// Hands leadership over to a voter.

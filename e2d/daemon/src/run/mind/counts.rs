@@ -1,17 +1,19 @@
 //! What is counted on the way, and what is shown of it all.
 
 use super::Mind;
+use crate::degraded::Code;
 use crate::metrics::{Covered, Numbers, Picture};
 use crate::run::fact::{Mark, Recorded, StoreLook};
 use crate::run::look::foreign;
 use crate::run::picture;
-use e2d_core::action::Action;
+use e2d_core::action::{Action, Kind};
 use e2d_core::id::Revision;
 use e2d_core::lineage::Lineage;
 use e2d_core::memory::Phase;
 use e2d_core::observe::{DataDir, Trouble};
-use e2d_core::plan::Verdict;
 use e2d_core::plan::changes::{self, Recording};
+use e2d_core::plan::{Verdict, resync};
+use e2d_core::reason::Reason;
 use e2d_core::report::Report;
 use e2d_gossip::{State, View};
 use std::sync::Arc;
@@ -165,6 +167,25 @@ impl Mind {
         for verdict in speaking.into_iter().filter(|verdict| !before.contains(verdict)) {
             *self.count().verdicts.entry(verdict).or_default() += 1;
         }
+    }
+
+    /// Updates the degraded conditions that follow from the world and the plan.
+    pub(super) fn note_degraded(&self, report: &Report) {
+        let world = &self.world;
+        let crash_loop = if world.crashes.is_looping() {
+            let next = resync::obstacle(world).unwrap_or("the member is resynced at its next failure");
+            Some(format!("{}; {next}", world.crashes))
+        } else {
+            let failure = world.failures.get(&Kind::Start).filter(|failure| failure.count >= 3 && !world.serves());
+            failure.map(|failure| format!("etcd is crash-looping; last failure: {}", failure.message))
+        };
+        let crash_loop = crash_loop.map(|message| format!("{message}. See {}/etcd.log", self.setting.home));
+        self.setting.degraded.set(Code::EtcdCrashLoop, crash_loop);
+        let damaged = report.lines.iter().filter_map(|line| match &line.verdict {
+            Verdict::Wait(reason @ Reason::SnapshotDamaged { .. }) => Some(reason.to_string()),
+            _ => None,
+        });
+        self.setting.degraded.set(Code::SnapshotDamaged, damaged);
     }
 
     /// Shows the picture of this moment to whoever asks.

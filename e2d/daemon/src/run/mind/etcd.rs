@@ -15,7 +15,7 @@ impl Mind {
     /// It has ended.
     pub(super) fn exited(&mut self, cause: ExitCause) {
         tracing::info!(?cause, "etcd ended");
-        if let ExitCause::Failed(why) = &cause {
+        if let ExitCause::Failed(why) | ExitCause::Crashed(why) = &cause {
             self.world.failed(Kind::Start, why.clone());
         }
         self.world.exited(Process::Exited { cause, at: self.world.now });
@@ -40,6 +40,7 @@ impl Mind {
             }
         }
         etcd.locked = look.locked;
+        etcd.stalled = look.stalled;
         self.world.free_bytes = look.free_bytes;
         let alarm = look.differs;
         etcd.listening_since = look.listening_since;

@@ -1,0 +1,178 @@
+//! EC2 instance state as proof of death (S1, S12).
+//!
+//! The state `terminated` is proof. Absence from a listing is ambiguous: EC2 forgets a terminated instance within about
+//! an hour, may not list a new one for minutes, and omits other accounts and regions. So absence counts only in the
+//! recorded account and region, and only once eventual consistency is ruled out.
+
+use crate::lineage::Recorded;
+use crate::observe::World;
+use crate::safety;
+use crate::time::Moment;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::time::Duration;
+
+/// A listing that shows this instance also shows any live instance launched this many seconds earlier.
+const LAUNCH_MARGIN_SECONDS: i64 = 15 * 60;
+/// How long an instance must stay unlisted when launch times prove nothing.
+pub const ABSENT_FOR: Duration = Duration::from_mins(10);
+/// A longer gap between two listings restarts that count, as a failed query does.
+const MAX_QUERY_GAP: Duration = Duration::from_mins(2);
+
+/// Where and when an instance was launched, as EC2 reported it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct LaunchInfo {
+    /// The AWS account id.
+    pub account: String,
+    /// The region.
+    pub region: String,
+    /// The launch time by EC2's clock, in Unix seconds.
+    pub time: i64,
+}
+
+/// The state of an EC2 instance.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum InstanceState {
+    /// `running`.
+    Running,
+    /// `terminated`: the instance can never start again.
+    Terminated,
+    /// Any other state, by EC2's name for it.
+    Other(String),
+}
+
+/// The complete answer to one query by instance id.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Listing {
+    /// The members' instances that the query named.
+    pub asked: BTreeSet<String>,
+    /// The instances that EC2 listed, including this node's.
+    pub states: BTreeMap<String, InstanceState>,
+}
+
+/// Why an instance is not proved terminated.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Unproved {
+    Listed(InstanceState),
+    Unlisted { since: Moment },
+    NoLaunchInfo,
+    Elsewhere { recorded: LaunchInfo, own: LaunchInfo },
+}
+
+/// What this node knows from EC2.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Cloud {
+    /// The availability zones of the discovered instances; `None` until discovery has succeeded.
+    pub zones: Option<BTreeSet<String>>,
+    unproved: BTreeMap<String, Unproved>,
+    listed_at: Moment,
+    error: Option<String>,
+}
+
+impl fmt::Display for InstanceState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Running => "running",
+            Self::Terminated => "terminated",
+            Self::Other(name) => name,
+        })
+    }
+}
+
+impl World {
+    /// Applies the result of a query for [`safety::doubted_machines`].
+    pub fn see_instances(&mut self, result: Result<Listing, String>) {
+        let mut previous = std::mem::take(&mut self.cloud.unproved);
+        if self.now.since(self.cloud.listed_at) > MAX_QUERY_GAP {
+            previous.clear();
+        }
+        let result = result.and_then(|listing| {
+            let own = self.me.instance.as_ref().and_then(|own| listing.states.get(own));
+            if own == Some(&InstanceState::Running) {
+                return Ok(listing);
+            }
+            Err("this node's own instance is not listed as running: it is too new, or the credentials are for another \
+                 account or region"
+                .to_owned())
+        });
+        self.cloud.error = result.as_ref().err().cloned();
+        let Ok(listing) = result else { return };
+        let mut terminated = Vec::new();
+        for id in listing.asked {
+            let unproved = match listing.states.get(&id) {
+                Some(InstanceState::Terminated) => None,
+                Some(state) => Some(Unproved::Listed(state.clone())),
+                None => self.judge_absence(&id, previous.get(&id)),
+            };
+            match unproved {
+                Some(why) => drop(self.cloud.unproved.insert(id, why)),
+                None => terminated.push(id),
+            }
+        }
+        self.cloud.listed_at = self.now;
+        self.end_machines(terminated);
+    }
+
+    /// Returns `None` if the absence of `id` proves that it was terminated.
+    fn judge_absence(&self, id: &str, previous: Option<&Unproved>) -> Option<Unproved> {
+        let recorded = member_on(self, id).and_then(|member| member.launch.as_ref());
+        let (Some(recorded), Some(own)) = (recorded, &self.me.launch) else { return Some(Unproved::NoLaunchInfo) };
+        if (&recorded.account, &recorded.region) != (&own.account, &own.region) {
+            return Some(Unproved::Elsewhere { recorded: recorded.clone(), own: own.clone() });
+        }
+        let since = if let Some(Unproved::Unlisted { since }) = previous { *since } else { self.now };
+        let is_older = own.time.saturating_sub(recorded.time) >= LAUNCH_MARGIN_SECONDS;
+        (!is_older && self.now.since(since) < ABSENT_FOR).then_some(Unproved::Unlisted { since })
+    }
+}
+
+fn member_on<'a>(world: &'a World, id: &str) -> Option<&'a Recorded> {
+    world.lineage()?.members.iter().find(|member| member.instance.as_deref() == Some(id))
+}
+
+/// Explains, one line per unreachable member, why EC2 does not prove it gone.
+#[must_use]
+pub fn explain(world: &World) -> Vec<String> {
+    let doubted = safety::doubted_machines(world);
+    let line = |member: &Recorded| {
+        let id = member.instance.as_ref()?;
+        let why = if doubted.contains(id) {
+            describe(world, id, member)?
+        } else if member.mounted && world.ended.contains_key(id) && safety::gone_since(world, member).is_none() {
+            "is terminated, but its data volume may have survived; waiting 5 minutes for it to be reattached".to_owned()
+        } else {
+            return None;
+        };
+        Some(format!("member {}: instance {id} {why}", member.member))
+    };
+    world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter_map(line).collect()
+}
+
+fn describe(world: &World, id: &str, member: &Recorded) -> Option<String> {
+    if let Some(error) = &world.cloud.error {
+        return Some(format!("cannot be checked: {error}"));
+    }
+    let has_quorum = world.serves() || world.words().any(|(_, word)| word.serves());
+    let command = if has_quorum { "members remove" } else { "recover --lost" };
+    let next = format!("If it is permanently gone: `e2d {command} {}`", member.member);
+    Some(match world.cloud.unproved.get(id)? {
+        Unproved::Listed(InstanceState::Running) => {
+            "is running, but its e2d is unreachable. Check the service and the security group, or terminate it"
+                .to_owned()
+        }
+        Unproved::Listed(InstanceState::Other(state)) if state.starts_with("stop") => {
+            format!("is {state} and can return with its data. Start it or terminate it")
+        }
+        Unproved::Listed(state) => format!("is {state}; waiting for it to be running or terminated"),
+        Unproved::Unlisted { since } => format!(
+            "is not listed by EC2, which can lag behind a launch; it counts as terminated in {} s",
+            ABSENT_FOR.saturating_sub(world.now.since(*since)).as_secs()
+        ),
+        Unproved::NoLaunchInfo => format!("is not listed by EC2, and its account and region were not recorded. {next}"),
+        Unproved::Elsewhere { recorded, own } => format!(
+            "ran in account {}, region {}, but this node is in account {}, region {}. {next}",
+            recorded.account, recorded.region, own.account, own.region
+        ),
+    })
+}

@@ -1,0 +1,126 @@
+//! When an instance's launch and termination may proceed (S4).
+//!
+//! An instance refresh terminates the next instance as soon as a launch hook is completed, and may terminate several
+//! at once. Both answers here keep a quorum in that case. Neither waits for an instance that has not been launched.
+
+use crate::ending::Next;
+use crate::id::NodeId;
+use crate::lineage::{LineageState, Recorded};
+use crate::memory::Phase;
+use crate::observe::{Gate, World};
+use crate::plan::changes;
+use crate::word::{Departure, Word};
+use std::fmt;
+use std::time::Duration;
+
+/// How long a termination notice takes to reach the other nodes, including their own polling of IMDS.
+const ANNOUNCE_FOR: Duration = Duration::from_secs(2);
+/// How long termination waits for the first snapshot of an epoch.
+const FIRST_SNAPSHOT_WITHIN: Duration = Duration::from_mins(1);
+
+/// How far a new instance is.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Readiness {
+    /// It has found no cluster to join or restore.
+    #[default]
+    Searching,
+    /// It is restoring or joining, or is a spare of a cluster that is changing.
+    Starting,
+    /// It is a serving voter, a spare of a healthy cluster, or part of a paused one.
+    Ready,
+}
+
+/// Why a terminating member still serves.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Delay {
+    /// Deltas cannot be stored before the epoch has a snapshot.
+    FirstSnapshot,
+    /// The other nodes may not have seen the notice yet.
+    Announcing,
+    /// Another terminating member leaves first.
+    Turn(NodeId),
+    /// A spare is replacing another member.
+    Replacement,
+}
+
+impl fmt::Display for Delay {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::FirstSnapshot => f.write_str("waiting for the first snapshot of this epoch"),
+            Self::Announcing => f.write_str("announcing the termination to the other nodes"),
+            Self::Turn(node) => write!(f, "node {node} is also terminating and leaves first"),
+            Self::Replacement => f.write_str("waiting until all other voters are healthy, to keep quorum"),
+        }
+    }
+}
+
+/// Returns how far this node is, for the launch hook.
+#[must_use]
+pub fn readiness(world: &World) -> Readiness {
+    let is_paused = world.lineage().is_some_and(|lineage| {
+        lineage.state == LineageState::Paused && lineage.ending.as_ref().is_some_and(|ending| ending.next == Next::Rest)
+    });
+    let is_spare = world.state.phase == Phase::Empty
+        && world.store_view().is_some() == world.policy.has_store
+        && other_voters(world, |word| word.departure == Departure::Staying) >= world.policy.size;
+    if is_serving_voter(world) || is_spare || (is_paused && !world.policy.resumes) {
+        return Readiness::Ready;
+    }
+    let is_failing = world.failures.values().any(|failure| failure.count >= 3) || world.trouble.is_some();
+    let has_cluster = world.state.phase != Phase::Empty || world.words().any(|(_, word)| word.serves());
+    if has_cluster && !is_failing { Readiness::Starting } else { Readiness::Searching }
+}
+
+/// Returns why this node should keep serving despite its termination notice; `None` if it should stop now.
+#[must_use]
+pub fn delay(world: &World) -> Option<Delay> {
+    let notice = world.terminating.filter(|notice| world.now.since(notice.at) < notice.value)?;
+    if !is_serving_voter(world) {
+        return None;
+    }
+    let elapsed = world.now.since(notice.at);
+    if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_WITHIN {
+        return Some(Delay::FirstSnapshot);
+    }
+    let is_voter = |node: NodeId| voters(world).any(|member| member.node == Some(node));
+    let has_successor = world.words().any(|(node, word)| word.departure == Departure::Staying && !is_voter(node));
+    if !has_successor || world.policy.size == 1 {
+        return None;
+    }
+    if elapsed < ANNOUNCE_FOR {
+        return Some(Delay::Announcing);
+    }
+    let is_earlier = |(node, word): &(NodeId, &Word)| {
+        Some(*node) < world.node() && is_voter(*node) && word.departure == Departure::Queued
+    };
+    if let Some((node, _)) = world.words().find(is_earlier) {
+        return Some(Delay::Turn(node));
+    }
+    (other_voters(world, |word| word.departure != Departure::Stopping) + 1 < world.policy.size)
+        .then_some(Delay::Replacement)
+}
+
+/// Returns whether this node accepts writes that it could not flush, because it knows no snapshot for deltas to follow.
+#[must_use]
+pub fn lacks_snapshot(world: &World) -> bool {
+    world.policy.has_store && world.policy.records_changes && is_serving_voter(world) && changes::rest(world).is_none()
+}
+
+fn is_serving_voter(world: &World) -> bool {
+    world.serves() && world.runs() == Some(Gate::Open) && world.status().is_some_and(|status| !status.learner)
+}
+
+fn voters(world: &World) -> impl Iterator<Item = &Recorded> {
+    // etcd's own list is the newer one, but only while etcd answers.
+    let recorded = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+    let members = if world.serves() { world.recall.last_members() } else { recorded };
+    members.iter().filter(|member| !member.learner)
+}
+
+/// Counts the other voters that serve clients and satisfy `fit`.
+pub(crate) fn other_voters(world: &World, fit: impl Fn(&Word) -> bool) -> usize {
+    let is_healthy = |member: &&Recorded| {
+        world.words().any(|(node, word)| Some(node) == member.node && word.serves_clients() && fit(word))
+    };
+    voters(world).filter(is_healthy).count()
+}

@@ -1,0 +1,62 @@
+//! Resyncs a member whose etcd keeps crashing or hanging on its own data (S4, S6, S12).
+//!
+//! A damaged database can fail in any way, so the panic text is not consulted. The member quarantines its data and
+//! rejoins as a learner, but only while every other voter is healthy. A fault that the resync does not cure therefore
+//! cannot spread, and the attempt is recorded on disk so that it is not repeated.
+
+use super::disk::abandon;
+use super::{Verdict, restart};
+use crate::action::{Action, StopReason};
+use crate::lifecycle::other_voters;
+use crate::memory::Recall;
+use crate::observe::World;
+use crate::word::Departure;
+use std::time::Duration;
+
+/// How long etcd may be stalled before its first restart. Each further hang doubles it.
+const STALLED_FOR: Duration = Duration::from_secs(20);
+
+/// Returns what prevents a resync of this member, if anything does.
+#[must_use]
+pub fn obstacle(world: &World) -> Option<&'static str> {
+    let was_tried = world.recall.resync.is_some_and(|node| Some(node) != world.node()) || world.crashes.on_probation;
+    if was_tried {
+        Some("a resync did not fix it, so the data is probably not the cause")
+    } else if world.hold.is_some() {
+        Some("a hold prevents the resync")
+    } else if !others_are_healthy(world) {
+        Some("a resync needs all other voters to be healthy")
+    } else {
+        None
+    }
+}
+
+fn others_are_healthy(world: &World) -> bool {
+    let healthy = other_voters(world, |word| !word.crashing && word.departure != Departure::Stopping);
+    healthy > 0 && healthy + 1 >= world.policy.size
+}
+
+/// Considers a resync instead of another start of etcd.
+pub(super) fn before_start(world: &World) -> Option<Verdict> {
+    if !world.crashes.is_looping() || obstacle(world).is_some() {
+        return None;
+    }
+    let source = restart::reseeded_by(world).ok()??;
+    if world.recall.resync != world.node() {
+        return Some(record(world, world.node()));
+    }
+    Some(abandon(world, format!("{}; resyncing from node {source}", world.crashes)))
+}
+
+/// Considers restarting a hung etcd, and clears the record of a resync that has worked.
+pub(super) fn while_running(world: &World) -> Option<Verdict> {
+    if world.serves() {
+        return world.recall.resync.map(|_| record(world, None));
+    }
+    let is_hung = world.etcd.stalled >= STALLED_FOR * (1 << world.crashes.hangs.min(6));
+    (is_hung && others_are_healthy(world)).then_some(Verdict::Act(Action::Stop { why: StopReason::Hung }))
+}
+
+fn record(world: &World, resync: Option<crate::id::NodeId>) -> Verdict {
+    Verdict::Act(Action::Recall(Box::new(Recall { resync, ..world.recall.clone() })))
+}

@@ -1,0 +1,143 @@
+//! S1, S4, S12: EC2 state as proof of death, zone spreading, and the order of terminations.
+
+use crate::worlds::{self, ago, archive, leader, lineage, meet, member_word, node, see_store, word};
+use e2d_core::action::Action;
+use e2d_core::cloud::{self, InstanceState, LaunchInfo, Listing};
+use e2d_core::lifecycle::{self, Delay, Readiness};
+use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
+use e2d_core::observe::{Seen, World};
+use e2d_core::plan::{self, Verdict, record};
+use e2d_core::reason::Reason;
+use e2d_core::safety;
+use e2d_core::word::{Departure, Word};
+use std::time::Duration;
+
+const MINUTE: Duration = Duration::from_mins(1);
+
+fn live() -> Lineage {
+    lineage(3, 1, LineageState::Live, ClaimKind::Birth)
+}
+
+fn launch(account: &str, region: &str, time: i64) -> LaunchInfo {
+    LaunchInfo { account: account.to_owned(), region: region.to_owned(), time }
+}
+
+/// A node on `i-own`, whose member 3 on `i-3` is unreachable.
+fn asker(own: LaunchInfo) -> World {
+    let mut live = live();
+    (live.members[2].instance, live.members[2].launch) = (Some("i-3".to_owned()), Some(launch("a", "r", 0)));
+    let mut world = worlds::quiet(3, true);
+    (world.recall.lineage, world.me.instance, world.me.launch) = (Some(live), Some("i-own".to_owned()), Some(own));
+    world
+}
+
+/// Applies one listing a minute, and returns whether member 3 is then proved gone.
+fn poll(world: &mut World, times: u32, own: bool, state: Option<&InstanceState>) -> bool {
+    for _ in 0..times {
+        world.now = world.now + MINUTE;
+        let states = [("i-own", own.then_some(InstanceState::Running)), ("i-3", state.cloned())];
+        let states = states.into_iter().filter_map(|(id, state)| Some((id.to_owned(), state?))).collect();
+        world.see_instances(Ok(Listing { asked: safety::doubted_machines(world), states }));
+    }
+    let member = &world.lineage().unwrap().members[2];
+    safety::prove_gone(world, member.node, &member.peer_url, Some(member)).is_some()
+}
+
+#[test]
+fn terminated_is_the_only_state_that_proves_death() {
+    assert!(poll(&mut asker(launch("a", "r", 0)), 1, true, Some(&InstanceState::Terminated)));
+    for name in ["stopped", "stopping", "shutting-down", "pending"] {
+        let mut world = asker(launch("a", "r", 9_999));
+        assert!(!poll(&mut world, 60, true, Some(&InstanceState::Other(name.to_owned()))));
+        assert!(cloud::explain(&world)[0].contains(&format!("i-3 is {name}")));
+    }
+}
+
+#[test]
+fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
+    assert!(poll(&mut asker(launch("a", "r", 900)), 1, true, None));
+    let mut world = asker(launch("a", "r", 899));
+    assert!(!poll(&mut world, 10, true, None));
+    assert!(poll(&mut world.clone(), 1, true, None));
+    world.see_instances(Err("throttled".to_owned()));
+    assert!(!poll(&mut world, 10, true, None), "a failed query restarts the count");
+    world.now = world.now + MINUTE * 30;
+    assert!(!poll(&mut world, 10, true, None), "so does a gap between queries");
+    assert!(poll(&mut world, 1, true, None));
+}
+
+#[test]
+fn absence_proves_nothing_from_the_wrong_place_or_without_a_record() {
+    assert!(!poll(&mut asker(launch("b", "r", 9_999)), 60, true, None));
+    assert!(!poll(&mut asker(launch("a", "s", 9_999)), 60, true, None));
+    let mut world = asker(launch("a", "r", 9_999));
+    assert!(!poll(&mut world, 60, false, None), "the asker is not listed either");
+    world.recall.lineage.as_mut().unwrap().members[2].launch = None;
+    assert!(!poll(&mut world, 60, true, None));
+    assert!(cloud::explain(&world)[0].contains("e2d recover --lost"));
+}
+
+#[test]
+fn launch_details_are_backfilled_and_stay_with_their_instance() {
+    let mut world = leader(&live());
+    let mut recorded = |instance: &str, launch| {
+        meet(&mut world, 2, Word { instance: Some(instance.to_owned()), launch, ..member_word(&live(), 2) }, MINUTE);
+        world.recall.lineage.as_mut().unwrap().members = record::of(&world, world.members().unwrap());
+        world.lineage().unwrap().recorded(node(2)).unwrap().launch.clone()
+    };
+    let known = Some(launch("a", "r", 7));
+    assert_eq!(recorded("i-2", known.clone()), known);
+    assert_eq!(recorded("i-2", None), known, "e2d restarted while EC2 is down");
+    assert_eq!(recorded("i-other", None), None, "the disk moved");
+}
+
+#[test]
+fn bootstrap_waits_briefly_for_an_uncovered_zone() {
+    let mut world = worlds::quiet(3, true);
+    see_store(&mut world, None, vec![]);
+    (world.policy.discovers, world.listening_since, world.me.zone) = (true, ago(10), Some("a".to_owned()));
+    for n in [2, 3] {
+        meet(&mut world, n, Word { zone: Some("b".to_owned()), ..word(n, node(n)) }, MINUTE);
+    }
+    let bootstraps = |world: &World| matches!(plan::plan(world).node, Some(Action::WriteLineage { .. }));
+    world.cloud.zones = Some(["a", "b"].map(str::to_owned).into());
+    assert!(bootstraps(&world));
+    world.cloud.zones = Some(["a", "b", "c"].map(str::to_owned).into());
+    assert!(matches!(plan::birth::consider(&world), Verdict::Wait(Reason::ZonesPending { covered: 2, wanted: 3, .. })));
+    world.listening_since = ago(60);
+    assert!(bootstraps(&world));
+}
+
+#[test]
+fn a_terminating_voter_keeps_quorum_only_if_a_spare_can_take_over() {
+    let live = live();
+    let mut world = leader(&live);
+    world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
+    assert_eq!(lifecycle::delay(&world), Some(Delay::FirstSnapshot));
+    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    meet(&mut world, 2, Word { departure: Departure::Stopping, ..member_word(&live, 2) }, MINUTE);
+    assert_eq!(lifecycle::delay(&world), None, "scaling in never waits for a successor");
+    meet(&mut world, 4, word(4, node(4)), MINUTE);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+    let overdue = World { terminating: Some(Seen { value: MINUTE, at: ago(60) }), ..world.clone() };
+    assert_eq!(lifecycle::delay(&overdue), None);
+    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    assert_eq!(lifecycle::delay(&world), None, "the lowest node id leaves first");
+    world.identity.as_mut().unwrap().node = node(9);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Turn(node(2))));
+}
+
+#[test]
+fn a_spare_is_ready_only_while_all_voters_are_healthy() {
+    let live = live();
+    let mut world = worlds::quiet(3, true);
+    (world.identity.as_mut().unwrap().node, world.recall.lineage) = (node(9), Some(live.clone()));
+    see_store(&mut world, Some(&live), vec![]);
+    for (n, before) in [(1, Readiness::Searching), (2, Readiness::Starting), (3, Readiness::Starting)] {
+        assert_eq!(lifecycle::readiness(&world), before);
+        meet(&mut world, n, member_word(&live, n), MINUTE);
+    }
+    assert_eq!(lifecycle::readiness(&world), Readiness::Ready);
+    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
+}

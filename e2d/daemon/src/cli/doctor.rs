@@ -1,0 +1,62 @@
+//! `e2d doctor`.
+
+use super::RunArgs;
+use super::exit::Failure;
+use super::output::{Format, json, print};
+use super::snapshot::until_interrupted;
+use crate::config;
+use crate::doctor::{self, Check, Status};
+use clap::Args;
+use std::fmt::Write as _;
+
+pub(super) const HELP: &str = "Takes the flags, variables and file of `e2d run`. Run it as the daemon's user, with or without the daemon. \
+    It writes and removes a probe object in the backup store and a temporary file on the data disk. Exits with 1 if a check fails.\n\n\
+    Example:\n  e2d doctor --config /etc/e2d/e2d.toml";
+
+/// Arguments of `doctor`.
+#[derive(Debug, Clone, Args)]
+pub struct DoctorArgs {
+    /// Output format
+    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    pub output: Format,
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
+    #[command(flatten)]
+    pub run: RunArgs,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("failed checks: {}", .0.join(", "))]
+struct Failed(Vec<String>);
+
+impl DoctorArgs {
+    /// Runs all checks and prints the results.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        let config = self.run.draft()?.settle(config::default_route_address)?;
+        until_interrupted(async {
+            let checks = Box::pin(doctor::run(&config)).await;
+            print(&match self.output {
+                Format::Json => json(&serde_json::json!({ "checks": checks }))?,
+                Format::Table => text(&checks),
+            })?;
+            let failed: Vec<_> =
+                checks.into_iter().filter(|check| check.status == Status::Fail).map(|check| check.name).collect();
+            if failed.is_empty() { Ok(()) } else { Err(Failure::failed(Failed(failed))) }
+        })
+    }
+}
+
+fn text(checks: &[Check]) -> String {
+    let mut text = String::new();
+    for Check { name, status, detail, fix } in checks {
+        let status = match status {
+            Status::Ok => "ok",
+            Status::Warn => "WARN",
+            Status::Fail => "FAIL",
+        };
+        let _ = writeln!(text, "{status:4}  {name}: {detail}");
+        if let Some(fix) = fix {
+            let _ = writeln!(text, "      fix: {fix}");
+        }
+    }
+    text
+}

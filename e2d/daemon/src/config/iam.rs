@@ -1,0 +1,84 @@
+//! The least IAM policy that a configuration needs.
+
+use super::Draft;
+use super::discovery::{Discovery, Hooks};
+use super::store::StoreUrl;
+use e2d_backup::store::RuleMode;
+use serde_json::{Value, json};
+
+/// Returns the policy document; `None` if the configuration does not use AWS.
+///
+/// Lifecycle actions are limited to `groups`, else to the groups of `--peer-discovery`, else allowed on any group.
+#[must_use]
+pub fn policy(config: &Draft, partition: &str, groups: &[String]) -> Option<Value> {
+    let statements = [backups(config, partition), discovery(config, partition, groups)].concat();
+    (!statements.is_empty()).then(|| json!({"Version": "2012-10-17", "Statement": statements}))
+}
+
+fn backups(config: &Draft, partition: &str) -> Vec<Value> {
+    let mut statements = Vec::new();
+    if let StoreUrl::Bucket(bucket) = &config.site.store {
+        let arn = format!("arn:{partition}:s3:::{}", bucket.name());
+        let actions = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"];
+        statements.push(allow("BackupObjects", &actions, &[format!("{arn}/{}*", literal(bucket.prefix()))]));
+        // No s3:prefix condition: S3 reports a missing object as 403 unless the caller may list the bucket.
+        let mut actions = vec!["s3:ListBucket", "s3:GetLifecycleConfiguration"];
+        if config.snapshots.lifecycle == RuleMode::Manage {
+            actions.push("s3:PutLifecycleConfiguration");
+        }
+        statements.push(allow("BackupBucket", &actions, &[arn]));
+        if let Some(key) = config.site.sse.as_ref().and_then(e2d_aws::Sse::kms_key) {
+            statements.push(kms("ServerSideEncryption", &["kms:GenerateDataKey", "kms:Decrypt"], key));
+        }
+    }
+    let keys = &config.site.archive_keys;
+    for (index, key) in keys.kms.iter().enumerate() {
+        let encrypts = index == 0 && keys.encrypts_with_kms();
+        let actions: &[&str] = if encrypts { &["kms:Encrypt", "kms:Decrypt"] } else { &["kms:Decrypt"] };
+        statements.push(kms(&format!("BackupKey{}", index + 1), actions, &key.to_string()));
+    }
+    statements
+}
+
+fn discovery(config: &Draft, partition: &str, groups: &[String]) -> Vec<Value> {
+    let Some(method) = config.cluster.discovery() else { return vec![] };
+    let has_hooks = config.health.hooks != Hooks::None;
+    let actions = [
+        ("ec2:DescribeInstances", true),
+        ("autoscaling:DescribeAutoScalingGroups", !matches!(method, Discovery::Tags(_))),
+        ("autoscaling:DescribeAutoScalingInstances", has_hooks || *method == Discovery::OwnGroup),
+        ("autoscaling:DescribeLifecycleHooks", has_hooks),
+    ];
+    let actions: Vec<&str> = actions.into_iter().filter_map(|(action, needed)| needed.then_some(action)).collect();
+    // Describe actions have no resource-level permissions.
+    let mut statements = vec![allow("Discovery", &actions, &["*".to_owned()])];
+    if has_hooks {
+        let names = match method {
+            Discovery::Groups(names) if groups.is_empty() => names,
+            _ => groups,
+        };
+        let patterns = names.iter().map(|name| literal(name)).chain(names.is_empty().then(|| "*".to_owned()));
+        let arn = |name| format!("arn:{partition}:autoscaling:*:*:autoScalingGroup:*:autoScalingGroupName/{name}");
+        let actions = ["autoscaling:CompleteLifecycleAction", "autoscaling:RecordLifecycleActionHeartbeat"];
+        statements.push(allow("LifecycleHooks", &actions, &patterns.map(arn).collect::<Vec<_>>()));
+    }
+    statements
+}
+
+/// An alias ARN as the resource would grant nothing on the key behind it.
+fn kms(sid: &str, actions: &[&str], arn: &str) -> Value {
+    let Some((account, alias)) = arn.split_once(":alias/") else { return allow(sid, actions, &[literal(arn)]) };
+    let mut statement = allow(sid, actions, &[format!("{}:key/*", literal(account))]);
+    statement["Condition"] =
+        json!({"ForAnyValue:StringEquals": {"kms:ResourceAliases": format!("alias/{}", literal(alias))}});
+    statement
+}
+
+fn allow(sid: &str, actions: &[&str], resources: &[String]) -> Value {
+    json!({"Sid": sid, "Effect": "Allow", "Action": actions, "Resource": resources})
+}
+
+/// Escapes IAM's wildcards and variables.
+fn literal(text: &str) -> String {
+    text.replace('$', "${$}").replace('*', "${*}").replace('?', "${?}")
+}

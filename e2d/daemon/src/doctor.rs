@@ -1,0 +1,84 @@
+//! Checks that a configuration works on this machine, with a fix for each failure.
+
+#[cfg(feature = "ec2")]
+mod ec2;
+mod host;
+mod store;
+
+use crate::config::Config;
+use crate::run::chain;
+use serde::Serialize;
+use std::error::Error;
+
+/// The outcome of a check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Status {
+    Ok,
+    /// e2d runs, with a risk.
+    Warn,
+    Fail,
+}
+
+/// One check and its result.
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct Check {
+    pub(crate) name: String,
+    pub(crate) status: Status,
+    pub(crate) detail: String,
+    pub(crate) fix: Option<String>,
+}
+
+#[derive(Default)]
+struct Checks(Vec<Check>);
+
+impl Checks {
+    fn ok(&mut self, name: &str, detail: impl Into<String>) {
+        self.0.push(Check { name: name.to_owned(), status: Status::Ok, detail: detail.into(), fix: None });
+    }
+
+    fn warn(&mut self, name: &str, detail: impl Into<String>, fix: &str) {
+        self.0.push(Check {
+            name: name.to_owned(),
+            status: Status::Warn,
+            detail: detail.into(),
+            fix: Some(fix.to_owned()),
+        });
+    }
+
+    fn fail(&mut self, name: &str, detail: impl Into<String>, fix: &str) {
+        self.0.push(Check {
+            name: name.to_owned(),
+            status: Status::Fail,
+            detail: detail.into(),
+            fix: Some(fix.to_owned()),
+        });
+    }
+
+    fn result(&mut self, name: &str, result: Result<impl Into<String>, impl Error>, fix: &str) {
+        match result {
+            Ok(detail) => self.ok(name, detail),
+            Err(error) => self.fail(name, chain(&error), fix),
+        }
+    }
+}
+
+/// Returns the fix for a missing IAM permission.
+fn grant(action: &str) -> String {
+    format!("allow {action} for this node's role; `e2d generate iam-policy` prints the whole policy")
+}
+
+/// Runs the checks that apply to `config`.
+pub(crate) async fn run(config: &Config) -> Vec<Check> {
+    let mut checks = Checks::default();
+    host::etcd(&mut checks, config).await;
+    host::keys(&mut checks, config);
+    host::fsync(&mut checks, &config.site.data_dir);
+    Box::pin(store::run(&mut checks, config)).await;
+    #[cfg(feature = "ec2")]
+    let discovered = Box::pin(ec2::run(&mut checks, config)).await;
+    #[cfg(not(feature = "ec2"))]
+    let discovered = Vec::new();
+    host::peers(&mut checks, config, discovered).await;
+    checks.0
+}

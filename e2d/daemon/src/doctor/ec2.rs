@@ -1,0 +1,108 @@
+//! Checks of IMDS, peer discovery, lifecycle hooks and their IAM permissions.
+
+use super::{Checks, grant};
+use crate::config::Config;
+use crate::config::discovery::{Discovery, Hooks};
+use crate::ec2::Session;
+use e2d_ec2::{Client, Error, Identity, Membership, Transition};
+use std::net::SocketAddr;
+
+/// A hook that does not exist. IAM is evaluated before the name is, so calls with it test the permission only.
+const NO_HOOK: &str = "doctor-permission-probe";
+
+/// Returns the gossip addresses of the discovered instances.
+pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr> {
+    let Some(method) = config.cluster.discovery() else { return vec![] };
+    let session = Session::new(&config.site.aws);
+    let identity = session.identity().await;
+    let detail = identity.as_ref().map(|Identity { instance_id, account_id, availability_zone, .. }| {
+        format!("{instance_id} in {availability_zone}, account {account_id}")
+    });
+    checks.result(
+        "instance metadata",
+        detail,
+        "run on EC2 with the metadata endpoint enabled; in a container, set the hop limit to 2",
+    );
+    let Ok(identity) = identity else { return vec![] };
+    let Ok(client) = session.client().await else { return vec![] };
+    let own = std::slice::from_ref(&identity.instance_id);
+    let mut can_discover = permission(checks, "ec2:DescribeInstances", client.instances(own).await).is_some();
+    if !matches!(method, Discovery::Tags(_)) {
+        can_discover &= permission(checks, "autoscaling:DescribeAutoScalingGroups", client.groups(own).await).is_some();
+    }
+    let has_hooks = config.health.hooks != Hooks::None;
+    if has_hooks || *method == Discovery::OwnGroup {
+        let member = permission(checks, "autoscaling:DescribeAutoScalingInstances", session.membership().await);
+        if let Some(member) = member.flatten().filter(|_| has_hooks) {
+            Box::pin(hooks(checks, client, &member, &config.health.hooks)).await;
+        }
+    }
+    if can_discover { Box::pin(discovery(checks, &session, method, config)).await } else { vec![] }
+}
+
+fn permission<T>(checks: &mut Checks, action: &str, result: Result<T, Error>) -> Option<T> {
+    checks.result(action, result.as_ref().map(|_| "allowed"), &result.as_ref().err().map(fix).unwrap_or_default());
+    result.ok()
+}
+
+fn fix(error: &Error) -> String {
+    match error {
+        Error::Denied(action) => grant(action),
+        _ => {
+            "check the instance profile and the route to the API (NAT gateway, VPC endpoint or HTTPS_PROXY)".to_owned()
+        }
+    }
+}
+
+async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, config: &Config) -> Vec<SocketAddr> {
+    let found = match session.discover(method).await {
+        Ok(found) => found,
+        Err(error) => {
+            checks.fail("discovery", error.to_string(), &fix(&error));
+            return vec![];
+        }
+    };
+    let (count, size) = (found.instances.len(), config.cluster.size().voters());
+    let detail = format!("{count} running instances for a cluster of {size}");
+    if !found.problems.is_empty() {
+        checks.fail(
+            "discovery",
+            found.problems.join("; "),
+            "check --peer-discovery, and the account of the credentials",
+        );
+    } else if count < size {
+        checks.warn("discovery", detail, "raise the desired capacity, or check --peer-discovery");
+    } else {
+        checks.ok("discovery", detail);
+    }
+    found.addresses(config.network.gossip()).collect()
+}
+
+async fn hooks(checks: &mut Checks, client: &Client, member: &Membership, selected: &Hooks) {
+    permission(checks, "autoscaling:CompleteLifecycleAction", client.complete(member, NO_HOOK).await);
+    permission(checks, "autoscaling:RecordLifecycleActionHeartbeat", client.heartbeat(member, NO_HOOK).await);
+    let Some(hooks) = permission(checks, "autoscaling:DescribeLifecycleHooks", client.hooks(&member.group).await)
+    else {
+        return;
+    };
+    if let Hooks::Named(names) = selected {
+        for name in names.iter().filter(|name| !hooks.iter().any(|hook| hook.name == **name)) {
+            checks.fail(
+                "lifecycle hooks",
+                format!("group {} has no hook {name:?}", member.group),
+                "correct --lifecycle-hooks",
+            );
+        }
+    }
+    for (name, transition, risk) in [
+        ("launch hook", Transition::Launch, "an instance refresh can lose quorum"),
+        ("termination hook", Transition::Termination, "the last delta depends on a clean shutdown"),
+    ] {
+        if let Some(hook) = hooks.iter().find(|hook| hook.transition == transition && selected.includes(&hook.name)) {
+            checks.ok(name, &hook.name);
+        } else {
+            let fix = "add one whose name contains `e2d`, or name an existing one in --lifecycle-hooks";
+            checks.warn(name, format!("group {} has none for e2d, so {risk}", member.group), fix);
+        }
+    }
+}

@@ -1,0 +1,134 @@
+//! Checks of this machine: binaries, certificates, disk, and the ports of its peers.
+
+use super::Checks;
+use crate::config::Config;
+use crate::config::address::SeedHost;
+use crate::run::chain;
+use crate::run::keys::{Certificates, keyring};
+use camino::Utf8Path;
+use e2d_etcd::programs::Installed;
+use std::collections::BTreeSet;
+use std::io::{self, Write as _};
+use std::net::SocketAddr;
+use std::time::{Duration, Instant};
+use tokio::net::{TcpStream, lookup_host};
+use tokio::time::timeout;
+
+/// etcd's FAQ asks for a WAL fsync p99 below this.
+const FSYNC_P99: Duration = Duration::from_millis(10);
+const FSYNC_SAMPLES: usize = 200;
+const TIMEOUT: Duration = Duration::from_secs(3);
+
+pub(super) async fn etcd(checks: &mut Checks, config: &Config) {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let installed = Installed::find(config.site.etcd_bin_dir.as_deref(), &path).await;
+    let found = installed.as_ref().map(Installed::known).map(|etcd| format!("{} at {}", etcd.version, etcd.path));
+    checks.result("etcd", found, "install etcd 3.4 to 3.7 in PATH, or set --etcd-bin-dir");
+    if let Ok(installed) = installed {
+        let found = installed.restore().await.map(|_| "can restore snapshots");
+        checks.result("etcdutl", found, "install etcdutl 3.5.10 or newer beside etcd");
+    }
+}
+
+pub(super) fn keys(checks: &mut Checks, config: &Config) {
+    let network = &config.network;
+    let Some(keys) = network.security().keys() else {
+        if !network.host().is_loopback() {
+            checks.warn("certificates", "TLS is off (--insecure)", "create certificates with `e2d pki`");
+        }
+        return;
+    };
+    let is_new = !config.site.data_dir.join("member").exists();
+    let loaded = Certificates::load(keys, network.client().ip(), network.peer().ip(), is_new).map(|loaded| {
+        let expiry = loaded.shown().into_iter().min_by_key(|certificate| certificate.not_after_seconds);
+        format!("valid until {}", expiry.map(|certificate| certificate.not_after).unwrap_or_default())
+    });
+    checks.result(
+        "certificates",
+        loaded,
+        "inspect them with `e2d pki inspect`, and reissue them with `e2d pki gencerts`",
+    );
+    match keyring(Some(keys)) {
+        Ok(_) => checks.ok("gossip key", "loaded"),
+        Err(error) => checks.fail("gossip key", chain(&*error), "check --ca-key or --gossip-key-file"),
+    }
+}
+
+pub(super) fn fsync(checks: &mut Checks, data_dir: &Utf8Path) {
+    let directory = data_dir.ancestors().find(|path| path.exists()).unwrap_or(Utf8Path::new("."));
+    match fsync_p99(directory) {
+        Err(error) => {
+            let fix = "set --data-dir to a directory that the daemon's user can write";
+            checks.fail("fsync", format!("cannot write in {directory}: {error}"), fix);
+        }
+        Ok(p99) if p99 > FSYNC_P99 => {
+            let detail = format!("p99 is {p99:.1?} in {directory}; etcd recommends less than {FSYNC_P99:?}");
+            checks.warn("fsync", detail, "move --data-dir to a faster or dedicated disk");
+        }
+        Ok(p99) => checks.ok("fsync", format!("p99 is {p99:.1?} in {directory}")),
+    }
+}
+
+fn fsync_p99(directory: &Utf8Path) -> io::Result<Duration> {
+    let mut file = tempfile::tempfile_in(directory)?;
+    let (started, mut samples) = (Instant::now(), Vec::new());
+    while samples.len() < FSYNC_SAMPLES && started.elapsed() < TIMEOUT {
+        file.write_all(&[1; 2048])?;
+        let before = Instant::now();
+        file.sync_data()?;
+        samples.push(before.elapsed());
+    }
+    samples.sort_unstable();
+    Ok(samples.get(samples.len() * 99 / 100).copied().unwrap_or_default())
+}
+
+pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<SocketAddr>) {
+    let network = &config.network;
+    let mut peers = BTreeSet::from_iter(discovered);
+    for seed in config.cluster.seeds() {
+        match &seed.host {
+            SeedHost::Ip(ip) => peers.extend([SocketAddr::new(*ip, seed.port)]),
+            SeedHost::Name(name) => match timeout(TIMEOUT, lookup_host((name.as_str(), seed.port))).await {
+                Ok(Ok(found)) => peers.extend(found),
+                _ => {
+                    checks.fail(&format!("peer {name}"), "the name does not resolve", "check DNS and --bootstrap-addrs")
+                }
+            },
+        }
+    }
+    peers.remove(&network.gossip());
+    let ports = |peer: SocketAddr| [peer.port(), network.peer().port(), network.client().port()];
+    let probes =
+        |peer: SocketAddr| ports(peer).map(|port| (port, tokio::spawn(is_listening(SocketAddr::new(peer.ip(), port)))));
+    let running: Vec<_> = peers.into_iter().map(|peer| (peer, probes(peer))).collect();
+    for (peer, probes) in running {
+        let (mut blocked, mut refused) = (Vec::new(), Vec::new());
+        for (port, probe) in probes {
+            match probe.await {
+                Ok(Some(true)) => {}
+                Ok(Some(false)) => refused.push(port),
+                _ => blocked.push(port),
+            }
+        }
+        let (name, all) = (format!("peer {}", peer.ip()), ports(peer));
+        if !blocked.is_empty() {
+            let fix = format!(
+                "allow TCP {all:?} and UDP {} between the nodes in the security group or firewall",
+                peer.port()
+            );
+            checks.fail(&name, format!("TCP {blocked:?} unreachable"), &fix);
+        } else if refused.is_empty() {
+            checks.ok(&name, format!("TCP {all:?} open"));
+        } else {
+            checks.warn(&name, format!("TCP {refused:?} refused"), "run `e2d status` there; a spare runs no etcd");
+        }
+    }
+}
+
+/// Returns `None` if the host does not answer.
+async fn is_listening(address: SocketAddr) -> Option<bool> {
+    match timeout(TIMEOUT, TcpStream::connect(address)).await.ok()? {
+        Ok(_) => Some(true),
+        Err(error) => (error.kind() == io::ErrorKind::ConnectionRefused).then_some(false),
+    }
+}

@@ -1,0 +1,114 @@
+//! Checks of the backup store and of the keys that open it.
+
+use super::{Checks, grant};
+use crate::config::store::StoreUrl;
+use crate::config::{Config, Site};
+use crate::run::chain;
+use crate::store;
+use camino::Utf8Path;
+use e2d_aws::{KmsKey, S3Store};
+use e2d_backup::catalogue;
+use e2d_backup::keys::{Keys, MasterKey as _, Secret};
+use e2d_backup::store::{RuleMode, Store as _, StoreError};
+
+const NAME: &str = "backup store";
+const REACH: &str = "check --snapshot-url, the AWS credentials and the network path to the store";
+const KEY_FLAGS: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key";
+
+pub(super) async fn run(checks: &mut Checks, config: &Config) {
+    let site = &config.site;
+    let keys = backup_keys(checks, site).await;
+    let is_readable = match &site.store {
+        StoreUrl::None => {
+            return checks.warn(NAME, "none is configured, so there are no backups", "set --snapshot-url");
+        }
+        StoreUrl::Folder(path) => directory(checks, site, path),
+        StoreUrl::Bucket(name) => bucket(checks, &store::bucket(site, name), config.snapshots.lifecycle).await,
+    };
+    let (true, Some(keys), Ok(Some(store))) = (is_readable, keys, store::open(site)) else { return };
+    let contents = match catalogue::read(&store, &keys).await {
+        Ok(contents) => contents,
+        Err(error) => return checks.fail("snapshots", chain(&error), REACH),
+    };
+    if let Some(closed) = contents.unreadable.last() {
+        checks.fail("snapshots", format!("cannot open {}: {}", closed.name, closed.reason), KEY_FLAGS);
+    } else if let Some(damaged) = contents.damaged.last() {
+        checks.warn("snapshots", format!("{} is damaged: {}", damaged.name, damaged.reason), "run `e2d snapshot save`");
+    } else {
+        checks.ok("snapshots", format!("{} in {}", contents.archives.len(), store.describe()));
+    }
+}
+
+async fn backup_keys(checks: &mut Checks, site: &Site) -> Option<Keys> {
+    let keys = store::keys(site);
+    let detail = keys.as_ref().map(|keys| if keys.encrypts() { "loaded" } else { "client-side encryption is off" });
+    checks.result("backup keys", detail, KEY_FLAGS);
+    if let Some(arn) = site.archive_keys.kms.first().filter(|_| site.archive_keys.encrypts_with_kms()) {
+        let key = KmsKey::new(arn.clone(), site.aws.clone());
+        let fix = |action| format!("check that the key is enabled, and {}", grant(action));
+        let wrapped = key.wrap(&Secret::new(rand::random())).await;
+        checks.result("kms:Encrypt", wrapped.as_ref().map(|_| "allowed"), &fix("kms:Encrypt"));
+        if let Ok(wrapped) = wrapped {
+            let unwrapped = key.unwrap(&wrapped.wrapping, &wrapped.bytes).await;
+            checks.result("kms:Decrypt", unwrapped.map(|_| "allowed"), &fix("kms:Decrypt"));
+        }
+    }
+    keys.ok()
+}
+
+fn directory(checks: &mut Checks, site: &Site, path: &Utf8Path) -> bool {
+    if path.starts_with(&site.data_dir) {
+        checks.warn(
+            NAME,
+            format!("{path} would be lost with the data disk"),
+            "set --snapshot-url to S3 or another disk",
+        );
+    } else if let Err(error) = tempfile::tempfile_in(path) {
+        checks.fail(
+            NAME,
+            format!("cannot write in {path}: {error}"),
+            "create or mount it, writable for the daemon's user",
+        );
+    } else {
+        checks.ok(NAME, format!("{path} is writable"));
+    }
+    path.is_dir()
+}
+
+/// Returns whether all object permissions are granted.
+async fn bucket(checks: &mut Checks, store: &S3Store, mode: RuleMode) -> bool {
+    let permissions = store.check_permissions().await;
+    let is_allowed = permissions.iter().all(|(_, result)| result.is_ok());
+    for (action, result) in permissions {
+        if let Err(error) = &result
+            && !matches!(error, StoreError::Denied { .. })
+        {
+            checks.fail(NAME, chain(error), REACH);
+            return false;
+        }
+        checks.result(action, result.map(|()| "allowed"), &grant(action));
+    }
+    if is_allowed {
+        let enforced = store.check_conditional_writes().await.map(|()| "enforced");
+        checks.result("conditional writes", enforced, "use a server that supports If-Match and If-None-Match on PUT");
+    }
+    lifecycle_rules(checks, store, mode).await;
+    is_allowed
+}
+
+async fn lifecycle_rules(checks: &mut Checks, store: &S3Store, mode: RuleMode) {
+    let report = store.lifecycle_rules(RuleMode::Check).await;
+    match report.unreadable {
+        Some(error) => checks.fail("lifecycle rules", error, &grant("s3:GetLifecycleConfiguration")),
+        None if report.dangers.is_empty() => checks.ok("lifecycle rules", "none can expire or archive backups"),
+        None => {}
+    }
+    for danger in report.dangers {
+        checks.fail("lifecycle rules", danger, "remove the rule or exclude this prefix; e2d prunes backups itself");
+    }
+    if mode == RuleMode::Manage {
+        let action = "s3:PutLifecycleConfiguration";
+        let fix = format!("set --snapshot-lifecycle check, or {}", grant(action));
+        checks.result(action, store.check_lifecycle_write().await.map(|()| "allowed"), &fix);
+    }
+}

@@ -1,0 +1,50 @@
+//! Background tasks for `--peer-discovery`. Nothing waits for them, so a node with data starts while AWS is down (S17).
+
+mod discovery;
+mod hooks;
+mod instances;
+
+use super::fact::{Fact, Lifecycle};
+use super::setting::Setting;
+use crate::ec2::Session;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio::time::Instant;
+use tokio_util::task::TaskTracker;
+
+/// What the tasks share.
+struct Context {
+    setting: Arc<Setting>,
+    session: Session,
+    facts: mpsc::Sender<Fact>,
+}
+
+impl Context {
+    async fn report(&self, fact: Fact) {
+        // The receiver is only gone while the process exits.
+        let _ = self.facts.send(fact).await;
+    }
+}
+
+/// Starts the tasks, if discovery is configured.
+pub(super) fn start(
+    setting: &Arc<Setting>,
+    facts: &mpsc::Sender<Fact>,
+    doubted: watch::Receiver<BTreeSet<String>>,
+    lifecycle: watch::Receiver<Lifecycle>,
+    tasks: &TaskTracker,
+) {
+    let Some(method) = setting.config.cluster.discovery().cloned() else { return };
+    let session = Session::new(&setting.config.site.aws);
+    let context = Arc::new(Context { setting: setting.clone(), session, facts: facts.clone() });
+    tasks.spawn(discovery::run(context.clone(), method));
+    tasks.spawn(instances::run(context.clone(), doubted));
+    tasks.spawn(hooks::run(context, lifecycle));
+}
+
+/// Returns a polling interval that grows from one second to `max` as `changed_at` recedes, with jitter.
+fn backoff(changed_at: Instant, max: Duration) -> Duration {
+    (changed_at.elapsed() / 16).clamp(Duration::from_secs(1), max).mul_f64(rand::random_range(0.8..1.0))
+}

@@ -1,0 +1,61 @@
+//! Feeds gossip with the addresses of discovered instances, and caches them on disk.
+
+use super::{Context, backoff};
+use crate::config::discovery::Discovery;
+use crate::degraded::Code;
+use crate::run::fact::Fact;
+use camino::Utf8Path;
+use e2d_core::memory;
+use e2d_etcd::durable;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// A new node announces itself to the others, so they can poll slowly.
+const MAX_INTERVAL: Duration = Duration::from_mins(1);
+/// How long an incomplete answer is put down to eventual consistency.
+const GRACE: Duration = Duration::from_secs(10);
+
+/// The file `discovery`. It is only a hint, so a damaged one is ignored.
+#[derive(Default, Serialize, Deserialize)]
+struct Cache {
+    addresses: BTreeSet<SocketAddr>,
+}
+
+pub(super) async fn run(context: Arc<Context>, method: Discovery) {
+    let Context { setting, session, .. } = &*context;
+    let path = setting.home.join("discovery");
+    let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| memory::decode(&bytes).ok()).unwrap_or_default();
+    setting.discovered.send_replace(cache.addresses);
+    let (started, mut complete_at) = (Instant::now(), Instant::now());
+    loop {
+        let problems = match Box::pin(session.discover(&method)).await {
+            Ok(found) => {
+                let addresses: BTreeSet<_> = found.addresses(setting.config.network.gossip()).collect();
+                if !addresses.is_empty() && addresses != *setting.discovered.borrow() {
+                    tracing::info!(?addresses, "discovered peers");
+                    setting.discovered.send_replace(addresses.clone());
+                    tokio::task::block_in_place(|| save(&path, addresses));
+                }
+                context.report(Fact::Zones(found.instances.into_iter().filter_map(|found| found.zone).collect())).await;
+                if found.problems.is_empty() {
+                    complete_at = Instant::now();
+                }
+                if complete_at.elapsed() < GRACE { vec![] } else { found.problems }
+            }
+            Err(error) => vec![error.to_string()],
+        };
+        let messages = problems.iter().map(|problem| format!("peer discovery: {problem}. Next: `e2d doctor`"));
+        setting.degraded.set(Code::DiscoveryFailed, messages);
+        tokio::time::sleep(backoff(started, MAX_INTERVAL)).await;
+    }
+}
+
+fn save(path: &Utf8Path, addresses: BTreeSet<SocketAddr>) {
+    if let Err(error) = durable::write(path, &memory::encode(&Cache { addresses })) {
+        tracing::warn!(%error, %path, "failed to cache discovered peers");
+    }
+}

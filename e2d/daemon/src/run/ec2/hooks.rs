@@ -1,0 +1,142 @@
+//! Watches IMDS for termination notices, and completes lifecycle hooks.
+
+use super::{Context, backoff};
+use crate::config::discovery::Hooks;
+use crate::degraded::Code;
+use crate::run::fact::{Fact, Lifecycle};
+use e2d_core::lifecycle::Readiness;
+use e2d_ec2::{Error, Transition};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+const POLL_EVERY: Duration = Duration::from_secs(1);
+/// A third of the shortest timeout that a hook can have.
+const HEARTBEAT_EVERY: Duration = Duration::from_secs(10);
+/// How long a member may wait for its turn while a hook holds the instance.
+const HOOK_GRACE: Duration = Duration::from_mins(10);
+/// Half of the two minutes of a spot interruption notice.
+const SPOT_GRACE: Duration = Duration::from_mins(1);
+/// How long Auto Scaling may take to list a new instance.
+const LISTED_WITHIN: Duration = Duration::from_mins(5);
+
+pub(super) async fn run(context: Arc<Context>, lifecycle: watch::Receiver<Lifecycle>) {
+    let (sender, target) = watch::channel(None);
+    tokio::join!(Box::pin(watch_notices(&context, sender)), Box::pin(serve_hooks(&context, target, lifecycle)));
+}
+
+fn is_termination(target: Option<&str>) -> bool {
+    target.is_some_and(|state| state.ends_with("Terminated"))
+}
+
+async fn watch_notices(context: &Context, target: watch::Sender<Option<String>>) {
+    let imds = &context.session.imds;
+    let mut was_interrupted = false;
+    loop {
+        if let Ok(state @ Some(_)) = imds.target_state().await
+            && state != *target.borrow()
+        {
+            if is_termination(state.as_deref()) {
+                context.report(Fact::Terminating { cause: "Auto Scaling termination", grace: HOOK_GRACE }).await;
+            }
+            target.send_replace(state);
+        }
+        match imds.is_interrupted().await {
+            Ok(true) if !was_interrupted => {
+                was_interrupted = true;
+                context.report(Fact::Terminating { cause: "spot interruption", grace: SPOT_GRACE }).await;
+            }
+            // The instance was hibernated, and has resumed.
+            Ok(false) if was_interrupted && !is_termination(target.borrow().as_deref()) => {
+                was_interrupted = false;
+                context.report(Fact::TerminationCancelled).await;
+            }
+            _ => {}
+        }
+        tokio::time::sleep(POLL_EVERY).await;
+    }
+}
+
+/// Serves the hooks of each transition. A launch hook fires again when an instance returns from standby.
+async fn serve_hooks(
+    context: &Context,
+    mut target: watch::Receiver<Option<String>>,
+    mut lifecycle: watch::Receiver<Lifecycle>,
+) {
+    while context.setting.config.health.hooks != Hooks::None {
+        let terminates = is_termination(target.borrow_and_update().as_deref());
+        let transition = if terminates { Transition::Termination } else { Transition::Launch };
+        let served = async {
+            serve(context, transition, &mut lifecycle).await;
+            std::future::pending::<()>().await;
+        };
+        tokio::select! {
+            () = served => {}
+            _ = target.changed() => {}
+        }
+    }
+}
+
+/// What the node's state asks of a hook.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Step {
+    /// Let it time out, so that an instance refresh to a broken image fails.
+    Ignore,
+    Heartbeat,
+    Complete,
+}
+
+async fn serve(context: &Context, transition: Transition, lifecycle: &mut watch::Receiver<Lifecycle>) {
+    let started = Instant::now();
+    loop {
+        let step = match (transition, *lifecycle.borrow_and_update()) {
+            (Transition::Launch, Lifecycle::Running(Readiness::Ready))
+            | (Transition::Termination, Lifecycle::Drained) => Step::Complete,
+            (Transition::Launch, Lifecycle::Running(Readiness::Starting)) | (Transition::Termination, _) => {
+                Step::Heartbeat
+            }
+            (Transition::Launch, _) => Step::Ignore,
+        };
+        let mut interval = if step == Step::Complete { backoff(started, HEARTBEAT_EVERY) } else { HEARTBEAT_EVERY };
+        if step != Step::Ignore {
+            let result = Box::pin(apply(context, transition, step, started)).await;
+            let problem = result.as_ref().err().map(|error| {
+                format!("lifecycle hooks: {error}. Next: `e2d doctor`, or set --lifecycle-hooks none if there are none")
+            });
+            context.setting.degraded.set(Code::LifecycleHookFailed, problem);
+            match result {
+                Ok(true) => return,
+                Err(Error::Denied(_)) => interval = backoff(started, Duration::from_mins(5)),
+                _ => {}
+            }
+        }
+        if let Ok(Err(_)) = tokio::time::timeout(interval, lifecycle.changed()).await {
+            return;
+        }
+    }
+}
+
+/// Returns whether the transition needs nothing more from e2d.
+async fn apply(context: &Context, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
+    let Some(member) = context.session.membership().await? else { return Ok(started.elapsed() > LISTED_WITHIN) };
+    match (transition, member.state.as_str()) {
+        (Transition::Launch, "Pending:Wait") | (Transition::Termination, "Terminating:Wait") => {}
+        // IMDS announces the target before the hook starts, for example while a load balancer drains.
+        (Transition::Launch, "Pending") | (Transition::Termination, _) => return Ok(false),
+        (Transition::Launch, _) => return Ok(true),
+    }
+    let client = context.session.client().await?;
+    let mut hooks = client.hooks(&member.group).await?;
+    hooks.retain(|hook| hook.transition == transition && context.setting.config.health.hooks.includes(&hook.name));
+    let mut completed = 0;
+    for hook in &hooks {
+        if step == Step::Heartbeat {
+            client.heartbeat(&member, &hook.name).await?;
+        } else if client.complete(&member, &hook.name).await? {
+            tracing::info!(hook = hook.name, group = member.group, "completed lifecycle hook");
+            completed += 1;
+        }
+    }
+    Ok(completed == hooks.len())
+}

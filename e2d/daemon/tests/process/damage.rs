@@ -1,0 +1,132 @@
+//! Damaged snapshots, and members whose etcd keeps failing.
+
+use crate::orders::calm;
+use crate::rig::{Cluster, PATIENCE};
+use anyhow::{Context as _, Result, ensure};
+use camino::Utf8PathBuf;
+use e2d_backup::archive::ArchiveName;
+use e2d_core::id::Epoch;
+use e2d_testkit::{EtcdVersion, LogGate, wait_for};
+use serde_json::Value;
+use std::os::unix::fs::PermissionsExt as _;
+
+fn gate() -> LogGate {
+    calm()
+        .allow("an act failed", "the first restore or start fails")
+        .allow("degraded", "the damage is reported")
+        .allow("data set aside", "a resync quarantines the data")
+}
+
+fn is_degraded(status: &Value, reason: &str) -> bool {
+    status["degraded"].as_array().is_some_and(|all| all.iter().any(|condition| condition["reason"] == reason))
+}
+
+/// Writes `a`, takes a second snapshot, writes `b`, loses all disks, and changes bytes of that snapshot.
+fn lose_newest_snapshot(name: &str, size: usize) -> Result<(Cluster, Utf8PathBuf)> {
+    let mut cluster = Cluster::new(name, EtcdVersion::V3_6, size)?;
+    cluster.serve()?;
+    let leader = cluster.leader()?;
+    cluster.until(leader, "a snapshot", |status| status["store"]["verified"] == 1)?;
+    for (key, revision) in [("a", 2), ("b", 3)] {
+        cluster.etcdctl(leader, &["put", key, key])?;
+        cluster.until(leader, "the delta", |status| status["store"]["reaches_revision"] == revision)?;
+        if key == "a" {
+            cluster.say(leader, &["snapshot", "save"])?;
+        }
+    }
+    (0..size).try_for_each(|n| cluster.kill(n))?;
+    (0..size).try_for_each(|n| wait_for(PATIENCE, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(n))))?;
+    let store = cluster.data_dir(0).with_file_name("store");
+    let files =
+        store.join(ArchiveName::folder(Epoch(1))).read_dir_utf8()?.flatten().map(camino::Utf8DirEntry::into_path);
+    let newest = files.filter(|path| path.extension() == Some("zst")).max().context("no snapshot")?;
+    let mut bytes = fs_err::read(&newest)?;
+    for byte in &mut bytes[100..116] {
+        *byte ^= 0xff;
+    }
+    fs_err::write(newest, bytes)?;
+    Ok((cluster, store))
+}
+
+/// S3 S15
+#[test]
+fn a_damaged_snapshot_is_bypassed_when_deltas_reach_the_same_revision() -> Result<()> {
+    let (mut cluster, _) = lose_newest_snapshot("fallback", 3)?;
+    cluster.serve()?;
+    assert_eq!(cluster.etcdctl(0, &["get", "a", "c", "--print-value-only"])?, "a\nb\n");
+    assert_eq!(cluster.status(0)?["lineage"]["epoch"], 3, "one failed attempt");
+    ensure!(cluster.say(0, &["snapshot", "list"])?.contains("damaged"));
+    cluster.passed(&gate())
+}
+
+/// S3 S21
+#[test]
+fn a_fallback_that_loses_data_waits_for_the_printed_command() -> Result<()> {
+    let (mut cluster, store) = lose_newest_snapshot("lossy", 1)?;
+    fs_err::remove_dir_all(store.join("segments"))?;
+    cluster.start(0)?;
+    let status = cluster.until(0, "the loss to show", |status| is_degraded(status, "SnapshotDamaged"))?;
+    ensure!(
+        status["serves"] == false && status["lineage"]["epoch"] == 2 && status["store"]["verified"] == 1,
+        "{status}"
+    );
+    let advice = status["advice"].to_string();
+    let command = advice.split('`').find(|text| text.starts_with("e2d restore")).context("no command")?;
+    assert_eq!(command, "e2d restore --revision 1 --cluster --yes");
+    cluster.say(0, &command.split(' ').skip(1).collect::<Vec<_>>())?;
+    cluster.serves(0)?;
+    cluster.passed(&gate())
+}
+
+/// Restarts node 0 of three with an etcd that runs `failure` while `marker`, relative to its data directory, exists.
+fn with_failing_etcd(name: &str, marker: &str, failure: &str) -> Result<(Cluster, Value)> {
+    let mut cluster = Cluster::new(name, EtcdVersion::V3_6, 3)?;
+    cluster.serve()?;
+    cluster.etcdctl(0, &["put", "key", "kept"])?;
+    let node = cluster.status(0)?["node"].clone();
+    cluster.stop(0)?;
+    let (real, marker) = (cluster.programs().join("etcd"), cluster.data_dir(0).join(marker));
+    let wrapper = cluster.own_programs()?.join("etcd");
+    let script = format!("#!/bin/sh\nif [ $# -gt 2 ] && [ -e '{marker}' ]; then {failure}; fi\nexec '{real}' \"$@\"\n");
+    fs_err::write(&wrapper, script)?;
+    fs_err::set_permissions(&wrapper, std::fs::Permissions::from_mode(0o755))?;
+    ["etcdctl", "etcdutl"].into_iter().try_for_each(|name| cluster.replace(name, EtcdVersion::V3_6))?;
+    fs_err::write(marker, "")?;
+    cluster.start(0)?;
+    Ok((cluster, node))
+}
+
+/// S6 S12
+#[test]
+fn a_fault_that_survives_a_resync_is_resynced_only_once() -> Result<()> {
+    let (mut cluster, old) = with_failing_etcd("incurable", "../broken", "echo 'panic: bad binary' >&2; exit 2")?;
+    let is_failing = |status: &Value| status["phase"] == "joining" && is_degraded(status, "EtcdCrashLoop");
+    let node = cluster.until(0, "the resync to fail", is_failing)?["node"].clone();
+    assert_ne!(node, old);
+    cluster.stop(0)?;
+    cluster.start(0)?;
+    cluster.until(0, "it to fail after a restart", is_failing)?;
+    assert_eq!(cluster.log(0)?.matches("data set aside").count(), 1);
+    fs_err::remove_file(cluster.data_dir(0).with_file_name("broken"))?;
+    cluster.serves(0)?;
+    assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
+    cluster.passed(&gate())
+}
+
+mod slow {
+    use super::*;
+
+    /// S12 S13
+    #[test]
+    fn a_member_that_hangs_on_its_data_is_resynced() -> Result<()> {
+        let (cluster, old) = with_failing_etcd("hang", "member/snap/poison", "exec sleep 600")?;
+        wait_for(PATIENCE * 3, "two hangs", || -> Result<()> {
+            ensure!(cluster.log(0)?.matches("killing hung etcd").count() == 2);
+            Ok(())
+        })?;
+        cluster.serves(0)?;
+        assert_ne!(cluster.status(0)?["node"], old);
+        assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
+        cluster.passed(&gate().allow("killing hung etcd", "it hangs twice"))
+    }
+}

@@ -1,0 +1,39 @@
+//! Errors that name the IAM action or the metadata path.
+
+use aws_sdk_ec2::error::ProvideErrorMetadata;
+
+/// A failed call.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// IAM denied the action.
+    #[error("IAM permission {0} is missing")]
+    Denied(&'static str),
+    /// The API was unreachable or returned an error.
+    #[error("{action} failed: {cause}")]
+    Failed {
+        /// The IAM action.
+        action: &'static str,
+        /// AWS's error code and message, or the transport error.
+        cause: String,
+    },
+    /// The instance metadata service gave no usable answer.
+    #[error("cannot read instance metadata (IMDSv2): {0}")]
+    Metadata(String),
+}
+
+impl Error {
+    pub(crate) fn of<E: ProvideErrorMetadata + std::error::Error + 'static>(action: &'static str, error: &E) -> Self {
+        let cause = match error.code() {
+            Some("UnauthorizedOperation" | "AccessDenied" | "AccessDeniedException") => return Self::Denied(action),
+            Some(code) => format!("{code}: {}", error.message().unwrap_or_default()),
+            None => causes(error),
+        };
+        Self::Failed { action, cause }
+    }
+}
+
+/// Joins an error and its sources. The SDK's own formatter would include whole responses.
+pub(crate) fn causes(error: &(dyn std::error::Error + 'static)) -> String {
+    let causes = std::iter::successors(Some(error), |&error| error.source());
+    causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
+}

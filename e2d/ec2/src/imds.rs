@@ -1,0 +1,65 @@
+//! The instance metadata service, version 2.
+
+use crate::error::{Error, causes};
+use aws_config::imds::client::error::ImdsError;
+use aws_config::provider_config::ProviderConfig;
+use aws_sdk_ec2::config::SharedHttpClient;
+use serde::Deserialize;
+
+/// This instance, from its identity document.
+#[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Identity {
+    /// The instance id.
+    pub instance_id: String,
+    /// The account that owns it.
+    pub account_id: String,
+    /// Its region.
+    pub region: String,
+    /// Its availability zone.
+    pub availability_zone: String,
+}
+
+/// A metadata client that honours `AWS_EC2_METADATA_SERVICE_ENDPOINT` and `AWS_EC2_METADATA_DISABLED`.
+#[derive(Clone, Debug)]
+pub struct Imds(Option<aws_config::imds::Client>);
+
+impl Imds {
+    /// Creates a client. `http` must not use a proxy.
+    #[must_use]
+    pub fn new(http: SharedHttpClient) -> Self {
+        // The SDK checks this variable in its providers, but not in the client.
+        let is_disabled = std::env::var("AWS_EC2_METADATA_DISABLED").is_ok_and(|set| set.eq_ignore_ascii_case("true"));
+        let config = ProviderConfig::without_region().with_http_client(http);
+        Self((!is_disabled).then(|| aws_config::imds::Client::builder().configure(&config).max_attempts(2).build()))
+    }
+
+    /// Reads the identity document.
+    pub async fn identity(&self) -> Result<Identity, Error> {
+        let document = self.get("/latest/dynamic/instance-identity/document").await?;
+        let document = document.ok_or_else(|| Error::Metadata("there is no identity document".to_owned()))?;
+        serde_json::from_str(&document).map_err(|error| Error::Metadata(format!("invalid identity document: {error}")))
+    }
+
+    /// Reads the state that Auto Scaling is moving this instance to, such as `InService` or `Terminated`.
+    pub async fn target_state(&self) -> Result<Option<String>, Error> {
+        self.get("/latest/meta-data/autoscaling/target-lifecycle-state").await
+    }
+
+    /// Returns whether EC2 has announced a spot interruption.
+    pub async fn is_interrupted(&self) -> Result<bool, Error> {
+        Ok(self.get("/latest/meta-data/spot/instance-action").await?.is_some())
+    }
+
+    async fn get(&self, path: &str) -> Result<Option<String>, Error> {
+        let client = self.0.as_ref().ok_or_else(|| Error::Metadata("AWS_EC2_METADATA_DISABLED is true".to_owned()))?;
+        match client.get(path).await {
+            Ok(text) => Ok(Some(text.as_ref().trim().to_owned())),
+            Err(ImdsError::ErrorResponse(error)) => match error.response().status().as_u16() {
+                404 => Ok(None),
+                status => Err(Error::Metadata(format!("{path} returned HTTP {status}"))),
+            },
+            Err(error) => Err(Error::Metadata(causes(&error))),
+        }
+    }
+}

@@ -1,0 +1,55 @@
+//! `generate iam-policy`, and `doctor` outside AWS.
+
+use crate::{e2d, scratch};
+use e2d_tests_cli::Run;
+use serde_json::{Value, json};
+
+fn statements(flags: &str) -> Value {
+    let ended = e2d(&["generate", "iam-policy"].into_iter().chain(flags.split(' ')).collect::<Vec<_>>());
+    assert_eq!((ended.code, ended.stderr.as_str()), (0, ""));
+    serde_json::from_str::<Value>(&ended.stdout).unwrap()["Statement"].take()
+}
+
+#[test]
+fn the_policy_grants_only_what_the_configuration_uses() {
+    let least = statements(
+        "-n 3 --peer-discovery ec2-tags:a:b=c --lifecycle-hooks none --snapshot-url s3://backups/prod/ --snapshot-lifecycle check",
+    );
+    assert_eq!(least[0]["Resource"], json!(["arn:aws:s3:::backups/prod/*"]));
+    assert_eq!(least[1]["Action"], json!(["s3:ListBucket", "s3:GetLifecycleConfiguration"]));
+    assert_eq!((&least[2]["Action"], &least[3]), (&json!(["ec2:DescribeInstances"]), &Value::Null));
+    assert_eq!(e2d(&["generate", "iam-policy"]).code, 78);
+}
+
+#[test]
+fn group_names_are_not_wildcards() {
+    let hooks = &statements("--peer-discovery aws-autoscaling-group:a*${b} --partition aws-cn")[1];
+    let arn = "arn:aws-cn:autoscaling:*:*:autoScalingGroup:*:autoScalingGroupName/a${*}${$}{b}";
+    assert_eq!(hooks["Resource"], json!([arn]));
+}
+
+#[test]
+fn an_alias_is_granted_by_condition_and_an_old_key_only_decrypts() {
+    let account = "arn:aws:kms:eu-west-1:111122223333";
+    let keys = statements(&format!("--snapshot-kms-key {account}:alias/etcd,{account}:key/old"));
+    assert_eq!(keys[0]["Resource"], json!([format!("{account}:key/*")]));
+    assert_eq!(keys[0]["Condition"], json!({"ForAnyValue:StringEquals": {"kms:ResourceAliases": "alias/etcd"}}));
+    assert_eq!(keys[1]["Action"], json!(["kms:Decrypt"]));
+}
+
+#[test]
+fn doctor_gives_a_fix_for_each_failure_and_leaves_nothing_behind() {
+    let directory = scratch();
+    let line = "doctor -o json --peer-discovery aws-autoscaling-group --snapshot-url file:///nonexistent/ --snapshot-key-file absent";
+    let ended = Run::new(directory.path(), line.split(' ')).variable("AWS_EC2_METADATA_DISABLED", "true").end();
+    assert_eq!(ended.code, 1, "{ended:?}");
+    let report: Value = serde_json::from_str(&ended.stdout).unwrap();
+    let failed = report["checks"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|check| check["status"] == "fail" && check["fix"].is_string());
+    let names: Vec<_> = failed.map(|check| check["name"].as_str().unwrap()).collect();
+    assert_eq!(names, ["etcd", "backup keys", "backup store", "instance metadata"]);
+    assert_eq!(directory.path().read_dir().unwrap().count(), 0);
+}
