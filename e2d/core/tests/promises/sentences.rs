@@ -143,6 +143,7 @@ fn number(reason: &Reason) -> usize {
 const REASONS: usize = 77;
 
 /// Each reason, and the values that its sentence must name.
+#[expect(clippy::too_many_lines, reason = "one entry per reason")]
 fn reasons() -> Vec<(Reason, Vec<String>)> {
     let (member, epoch) = (MemberId(0xabc), Epoch(7));
     let a = node(1);

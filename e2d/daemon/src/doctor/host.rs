@@ -91,7 +91,11 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
             SeedHost::Name(name) => match timeout(TIMEOUT, lookup_host((name.as_str(), seed.port))).await {
                 Ok(Ok(found)) => peers.extend(found),
                 _ => {
-                    checks.fail(&format!("peer {name}"), "the name does not resolve", "check DNS and --bootstrap-addrs")
+                    checks.fail(
+                        &format!("peer {name}"),
+                        "the name does not resolve",
+                        "check DNS and --bootstrap-addrs",
+                    );
                 }
             },
         }

@@ -67,6 +67,7 @@ mod tests {
     fn site(data_disk: Option<&str>) -> Site {
         let data_dir = Utf8PathBuf::from("/proc/self/none/data");
         Site {
+            sse: None,
             keep: e2d_core::retention::Rules::default(),
             data_dir,
             data_disk: data_disk.map(Utf8PathBuf::from),

@@ -64,7 +64,10 @@ async fn serve_hooks(
     mut target: watch::Receiver<Option<String>>,
     mut lifecycle: watch::Receiver<Lifecycle>,
 ) {
-    while context.setting.config.health.hooks != Hooks::None {
+    if context.setting.config.health.hooks == Hooks::None {
+        return;
+    }
+    loop {
         let terminates = is_termination(target.borrow_and_update().as_deref());
         let transition = if terminates { Transition::Termination } else { Transition::Launch };
         let served = async {
