@@ -4,11 +4,10 @@
 //! an hour, may not list a new one for minutes, and omits other accounts and regions. So absence counts only in the
 //! recorded account and region, and only once eventual consistency is ruled out.
 
-use crate::lineage::Recorded;
+use crate::lineage::{LaunchInfo, Recorded};
 use crate::observe::World;
 use crate::safety;
 use crate::time::Moment;
-use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
@@ -19,17 +18,6 @@ const LAUNCH_MARGIN_SECONDS: i64 = 15 * 60;
 pub const ABSENT_FOR: Duration = Duration::from_mins(10);
 /// A longer gap between two listings restarts that count, as a failed query does.
 const MAX_QUERY_GAP: Duration = Duration::from_mins(2);
-
-/// Where and when an instance was launched, as EC2 reported it.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct LaunchInfo {
-    /// The AWS account id.
-    pub account: String,
-    /// The region.
-    pub region: String,
-    /// The launch time by EC2's clock, in Unix seconds.
-    pub time: i64,
-}
 
 /// The state of an EC2 instance.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,6 @@
 //! that no two writes are ever equal. Copies of it travel by gossip; the higher `seq` is the newer.
 //! When it may be changed is decided in [`crate::plan`]; here is what it says and how it is written.
 
-use crate::cloud::LaunchInfo;
 use crate::ending::Ending;
 use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::raftid;
@@ -110,6 +109,17 @@ pub struct Claim {
     /// The cluster's id when it cannot be computed, because the cluster was adopted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adopted: Option<ClusterId>,
+}
+
+/// Where and when an instance was launched, as EC2 reported it.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct LaunchInfo {
+    /// The AWS account id.
+    pub account: String,
+    /// The region.
+    pub region: String,
+    /// The launch time by EC2's clock, in Unix seconds.
+    pub time: i64,
 }
 
 /// A member of the epoch's cluster as the record knows it.

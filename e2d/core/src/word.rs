@@ -4,9 +4,8 @@
 //! Its phase, place, seal and former ids are *facts*: the node made them durable before it told
 //! them. All else in it is a hint. What one node says about another is never believed.
 
-use crate::cloud::LaunchInfo;
 use crate::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
-use crate::lineage::LineageState;
+use crate::lineage::{LaunchInfo, LineageState};
 use crate::memory::{Phase, Place};
 use crate::vow::Vow;
 use serde::{Deserialize, Serialize};

@@ -2,7 +2,8 @@
 
 use crate::{Client, Error};
 use aws_sdk_ec2::types::{self, Filter, InstanceStateName};
-use e2d_core::cloud::{InstanceState, LaunchInfo};
+use e2d_core::cloud::InstanceState;
+use e2d_core::lineage::LaunchInfo;
 use std::net::IpAddr;
 
 const ACTION: &str = "ec2:DescribeInstances";

@@ -7,7 +7,8 @@ use crate::faults::schedule::Drawn;
 use crate::faults::stories::{Story, part};
 use crate::mutants::Mutant;
 use crate::sim::Sim;
-use e2d_core::cloud::{ABSENT_FOR, InstanceState, LaunchInfo, Listing};
+use e2d_core::cloud::{ABSENT_FOR, InstanceState, Listing};
+use e2d_core::lineage::LaunchInfo;
 use e2d_core::safety;
 use std::time::Duration;
 

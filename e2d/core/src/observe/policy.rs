@@ -1,7 +1,7 @@
 //! What does not change while a process runs: what the operator set, and what this node is called.
 
-use crate::cloud::LaunchInfo;
 use crate::id::{BootId, LineageId};
+use crate::lineage::LaunchInfo;
 use std::time::Duration;
 
 /// What the operator set.

@@ -6,9 +6,8 @@
 
 use super::{Verdict, nonces};
 use crate::action::Action;
-use crate::cloud::LaunchInfo;
 use crate::id::Nonce;
-use crate::lineage::{ClaimKind, Lineage, LineageState, Recorded};
+use crate::lineage::{ClaimKind, LaunchInfo, Lineage, LineageState, Recorded};
 use crate::memory::Phase;
 use crate::observe::{Member, World};
 use crate::reason::Reason;

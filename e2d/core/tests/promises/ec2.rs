@@ -2,9 +2,9 @@
 
 use crate::worlds::{self, ago, archive, leader, lineage, meet, member_word, node, see_store, word};
 use e2d_core::action::Action;
-use e2d_core::cloud::{self, InstanceState, LaunchInfo, Listing};
+use e2d_core::cloud::{self, InstanceState, Listing};
 use e2d_core::lifecycle::{self, Delay, Readiness};
-use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
+use e2d_core::lineage::{ClaimKind, LaunchInfo, Lineage, LineageState};
 use e2d_core::observe::{Seen, World};
 use e2d_core::plan::{self, Verdict, record};
 use e2d_core::reason::Reason;
