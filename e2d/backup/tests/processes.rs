@@ -1,7 +1,6 @@
 //! One folder, several processes: who wins a race, and what a killed writer leaves behind.
 //!
-//! The racers are this test binary itself, started again for the test `racer` with a folder in its
-//! environment. Without one, `racer` has nothing to do.
+//! The racers are this test binary itself: the first test acts as one when its environment names a directory.
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
 
@@ -28,7 +27,7 @@ struct Racer(Child);
 impl Racer {
     fn start(folder: &Path, role: &str) -> Self {
         let child = Command::new(std::env::current_exe().unwrap())
-            .args(["--exact", "racer"])
+            .args(["--exact", "of_several_processes_one_wins_every_time"])
             .envs([(FOLDER, folder.as_os_str()), (ROLE, role.as_ref())])
             .stdout(Stdio::null())
             .spawn();
@@ -91,12 +90,11 @@ impl AsyncRead for Endless {
     }
 }
 
-#[tokio::test]
-async fn racer() {
-    let Some(folder) = std::env::var_os(FOLDER).map(PathBuf::from) else { return };
-    let store = store(&folder);
+/// The entry point of a subprocess.
+async fn racer(folder: &Path) {
+    let store = store(folder);
     match std::env::var(ROLE).unwrap().as_str() {
-        "race" => race(&folder, &store).await,
+        "race" => race(folder, &store).await,
         _ => drop(store.put_stream(&key("archives/1/endless"), &mut Endless).await),
     }
 }
@@ -104,6 +102,9 @@ async fn racer() {
 /// S1: the right to begin an epoch is taken by one, also among processes.
 #[tokio::test]
 async fn of_several_processes_one_wins_every_time() {
+    if let Some(folder) = std::env::var_os(FOLDER).map(PathBuf::from) {
+        return racer(&folder).await;
+    }
     let temp = tempfile::tempdir().unwrap();
     let folder = temp.path();
     store(folder).put(&key("counter"), b"0", Condition::Absent).await.unwrap();

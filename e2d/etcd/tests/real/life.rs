@@ -104,16 +104,10 @@ async fn the_gate_opens_by_a_restart(parts: Parts) {
 }
 
 const DATA_DIR: &str = "E2D_TEST_SPAWN_ON";
-const MINOR: &str = "E2D_TEST_SPAWN_VERSION";
 
 /// Another process that starts an etcd and dies, as an e2d that crashes.
-#[tokio::test]
-async fn predecessor() {
-    // Without the variables this is a run of all tests, and there is nothing to do.
-    let (Ok(launch), Ok(minor)) = (std::env::var(DATA_DIR), std::env::var(MINOR)) else { return };
-    let minor = [Minor::V3_4, Minor::V3_5, Minor::V3_6, Minor::V3_7].into_iter().find(|m| m.to_string() == minor);
-    let parts = Parts::of(minor.unwrap()).await;
-    let mut node = Node::new(&parts, "n0");
+fn predecessor(parts: &Parts, launch: &str) -> ! {
+    let mut node = Node::new(parts, "n0");
     let (data_dir, peer, client) = {
         let mut words = launch.split(' ');
         (words.next().unwrap(), words.next().unwrap(), words.next().unwrap())
@@ -134,9 +128,8 @@ async fn left_by_a_predecessor(parts: &Parts, node: &Node) {
     let words =
         [node.launch.data_dir.as_str(), node.launch.peer.listen[0].as_str(), node.launch.client.listen[0].as_str()];
     let run = tokio::process::Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "life::predecessor"])
+        .args(["--exact", &format!("life::{:?}::a_successor_finds_a_running_etcd", parts.minor).to_lowercase()])
         .env(DATA_DIR, words.join(" "))
-        .env(MINOR, parts.minor.to_string())
         // Each of these would end etcd or make it speak to somebody if it reached it.
         .envs([("ETCD_NAME", "other"), ("ETCD_FORCE_NEW_CLUSTER", "true"), ("NOTIFY_SOCKET", "/dev/null")])
         .output()
@@ -146,6 +139,10 @@ async fn left_by_a_predecessor(parts: &Parts, node: &Node) {
 }
 
 async fn a_successor_finds_a_running_etcd(parts: Parts) {
+    // This test is also the entry point of the subprocess.
+    if let Ok(launch) = std::env::var(DATA_DIR) {
+        predecessor(&parts, &launch);
+    }
     let mut node = Node::new(&parts, "n0");
     left_by_a_predecessor(&parts, &node).await;
     let Found::Running(child) = child::find(&node.launch.data_dir).unwrap() else { panic!("not found") };

@@ -166,13 +166,10 @@ async fn one_of_three_founders_is_restored(parts: Parts) {
 const DATA_DIR: &str = "E2D_TEST_RESTORE_INTO";
 
 /// Another process that restores, and is killed meanwhile.
-#[tokio::test]
-async fn predecessor() {
-    // Without the variable this is a run of all tests, and there is nothing to do.
-    let Ok(data_dir) = std::env::var(DATA_DIR) else { return };
+async fn predecessor(data_dir: &str) {
     let mut node = Node::new(&Parts::of(Minor::V3_6).await, "n0");
-    node.settle_in(&data_dir);
-    let beside = Utf8Path::new(&data_dir).parent().unwrap();
+    node.settle_in(data_dir);
+    let beside = Utf8Path::new(data_dir).parent().unwrap();
     let etcdutl = Program { path: beside.join("etcdutl"), version: node.program.version };
     let programs = RestorePrograms { etcdutl, etcdctl: None };
     let _ = restore::restore(&programs, &node.launch, &beside.join("database"), 0).await;
@@ -181,6 +178,10 @@ async fn predecessor() {
 /// S19: a restore ends with the e2d that makes it, and nothing goes on writing a copy of the database.
 #[tokio::test]
 async fn a_tool_ends_with_its_e2d() {
+    // This test is also the entry point of its subprocess.
+    if let Ok(data_dir) = std::env::var(DATA_DIR) {
+        return predecessor(&data_dir).await;
+    }
     let dir = tempfile::tempdir().unwrap();
     let beside = Utf8Path::from_path(dir.path()).unwrap();
     std::fs::write(beside.join("database"), vec![0; 512]).unwrap();
@@ -189,7 +190,7 @@ async fn a_tool_ends_with_its_e2d() {
     let written = std::process::Command::new("sh").args(["-c", &tool, beside.join("etcdutl").as_str()]).status();
     assert!(written.unwrap().success());
     let run = tokio::process::Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "restores::predecessor"])
+        .args(["--exact", "restores::a_tool_ends_with_its_e2d"])
         .env(DATA_DIR, beside.join("data"))
         .stdout(std::process::Stdio::null())
         .stderr(std::process::Stdio::null())
