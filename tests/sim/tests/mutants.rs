@@ -1,7 +1,9 @@
 //! Every known bug is caught by an invariant when it is put back, and the stories in which they show pass without them.
 //!
 //! A test that cannot fail shows nothing: these show that the invariants can. Each line names the promises of which one
-//! must be seen to break.
+//! must be seen to break, and a seed known to show it. If a change to the simulator invalidates that seed, the test searches
+//! for another and prints it (`--success-output final`).
+#![cfg(test)]
 
 use e2d_sim::faults::stories::{self, Story};
 use e2d_sim::invariants::comes_back::End;
@@ -15,20 +17,24 @@ const WORLDS: u64 = 1_000;
 /// Worlds of each story that must pass without any bug.
 const SOUND: u64 = 8;
 
-fn caught(mutant: Mutant, promises: &[&str]) {
+fn caught(mutant: Mutant, promises: &[&str], known: u64) {
     let told = |why: &str| promises.iter().any(|promise| why.split([' ', ':']).next() == Some(promise));
-    let broken = (0..WORLDS).any(|seed| match run_setup(Setup::new(seed, Some(mutant)), false).end {
+    let mut seeds = std::iter::once(known).chain((0..WORLDS).filter(|seed| *seed != known));
+    let found = seeds.find(|seed| match run_setup(Setup::new(*seed, Some(mutant)), false).end {
         End::Broken(why) => told(&why),
         End::Healed | End::Person(_) => false,
     });
-    assert!(broken, "{mutant:?} was not caught in {WORLDS} worlds");
+    let seed = found.unwrap_or_else(|| panic!("{mutant:?} was not caught in {WORLDS} worlds"));
+    if seed != known {
+        eprintln!("{mutant:?}: replace seed {known} with {seed}");
+    }
 }
 
 macro_rules! caught {
-    ($($test:ident: $mutant:ident breaks $($promise:ident)|+;)+) => {
+    ($($test:ident: $mutant:ident breaks $($promise:ident)|+, seed $seed:literal;)+) => {
         $(#[test]
         fn $test() {
-            caught(Mutant::$mutant, &[$(stringify!($promise)),+]);
+            caught(Mutant::$mutant, &[$(stringify!($promise)),+], $seed);
         })+
 
         /// Whoever adds a bug to the table adds a line here.
@@ -43,44 +49,46 @@ macro_rules! caught {
 }
 
 caught! {
-    unconditional_write: UnconditionalWrite breaks S2 | S13;
-    restore_on_silence: RestoreOnSilence breaks S3;
-    constant_token: ConstantToken breaks S16;
-    no_gate: NoGate breaks S1 | S9;
-    no_record_limit: NoRecordLimit breaks S3;
-    address_is_identity: AddressIsIdentity breaks S11;
-    unseal_any_time: UnsealAnyTime breaks S3;
-    empty_on_store_error: EmptyOnStoreError breaks S2;
-    timeout_is_success: TimeoutIsSuccess breaks S13;
-    newest_archive_each: NewestArchiveEach breaks S7;
-    vows_fall: VowsFall breaks S1 | S13;
-    vows_part: VowsPart breaks S1 | S13;
-    failed_restore_starts_empty: FailedRestoreStartsEmpty breaks S7;
-    failed_restore_starts_old: FailedRestoreStartsOld breaks S7;
-    restart_restores: RestartRestores breaks S13;
-    self_destruct: SelfDestruct breaks S4;
-    data_first: DataFirst breaks S6;
-    pointer_first: PointerFirst breaks S15;
-    nothing_verified: NothingVerified breaks S15;
-    unfenced_writer: UnfencedWriter breaks S16;
-    edits_bypass_raft: EditsBypassRaft breaks S7 | S8;
-    no_bump: NoBump breaks S9;
-    all_visible_found: AllVisibleFound breaks S13;
-    stale_words: StaleWords breaks S13;
-    late_eviction: LateEviction breaks S12;
-    join_as_voter: JoinAsVoter breaks S10;
-    removed_stays_down: RemovedStaysDown breaks S13;
-    status_sticks: StatusSticks breaks S13;
-    every_member_needed: EveryMemberNeeded breaks S13;
-    suspects_forgotten: SuspectsForgotten breaks S13;
-    gossip_is_health: GossipIsHealth breaks S12;
-    etcd_is_health: EtcdIsHealth breaks S12;
-    torn_restore_starts: TornRestoreStarts breaks S7;
-    many_changes: ManyChanges breaks S5;
-    lone_vote: LoneVote breaks S3;
-    committed_alone: CommittedAlone breaks S3;
-    outlived_counts: OutlivedCounts breaks S3;
-    age_alone: AgeAlone breaks S14;
+    unconditional_write: UnconditionalWrite breaks S2 | S13, seed 0;
+    restore_on_silence: RestoreOnSilence breaks S3, seed 0;
+    constant_token: ConstantToken breaks S16, seed 0;
+    no_gate: NoGate breaks S1 | S9, seed 0;
+    no_record_limit: NoRecordLimit breaks S3, seed 0;
+    address_is_identity: AddressIsIdentity breaks S11, seed 0;
+    unseal_any_time: UnsealAnyTime breaks S3, seed 0;
+    empty_on_store_error: EmptyOnStoreError breaks S2, seed 0;
+    timeout_is_success: TimeoutIsSuccess breaks S13, seed 0;
+    newest_archive_each: NewestArchiveEach breaks S7, seed 0;
+    vows_fall: VowsFall breaks S1 | S13, seed 0;
+    vows_part: VowsPart breaks S1 | S13, seed 0;
+    failed_restore_starts_empty: FailedRestoreStartsEmpty breaks S7, seed 0;
+    failed_restore_starts_old: FailedRestoreStartsOld breaks S7, seed 0;
+    restart_restores: RestartRestores breaks S13, seed 0;
+    self_destruct: SelfDestruct breaks S4, seed 0;
+    data_first: DataFirst breaks S6, seed 0;
+    pointer_first: PointerFirst breaks S15, seed 0;
+    nothing_verified: NothingVerified breaks S15, seed 0;
+    unfenced_writer: UnfencedWriter breaks S16, seed 0;
+    edits_bypass_raft: EditsBypassRaft breaks S7 | S8, seed 0;
+    no_bump: NoBump breaks S9, seed 0;
+    all_visible_found: AllVisibleFound breaks S13, seed 0;
+    stale_words: StaleWords breaks S13, seed 0;
+    late_eviction: LateEviction breaks S12, seed 0;
+    join_as_voter: JoinAsVoter breaks S10, seed 0;
+    removed_stays_down: RemovedStaysDown breaks S13, seed 0;
+    status_sticks: StatusSticks breaks S13, seed 0;
+    every_member_needed: EveryMemberNeeded breaks S13, seed 0;
+    suspects_forgotten: SuspectsForgotten breaks S13, seed 0;
+    gossip_is_health: GossipIsHealth breaks S12, seed 0;
+    etcd_is_health: EtcdIsHealth breaks S12, seed 0;
+    torn_restore_starts: TornRestoreStarts breaks S7, seed 0;
+    many_changes: ManyChanges breaks S5, seed 0;
+    lone_vote: LoneVote breaks S3, seed 0;
+    committed_alone: CommittedAlone breaks S3, seed 0;
+    outlived_counts: OutlivedCounts breaks S3, seed 0;
+    age_alone: AgeAlone breaks S14, seed 0;
+    absence_is_death: AbsenceIsDeath breaks S1 | S3, seed 0;
+    stopped_is_death: StoppedIsDeath breaks S3, seed 1;
 }
 
 #[test]
