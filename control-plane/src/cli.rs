@@ -2,6 +2,7 @@
 
 mod boot;
 mod config;
+mod generate;
 mod kubeconfig;
 mod local;
 mod secrets;
@@ -34,6 +35,14 @@ pub enum Verb {
     Boot(boot::BootArgs),
     /// Run a whole control plane on this machine
     Local(local::LocalArgs),
+    /// Print a shell completion script
+    Completions {
+        /// Shell to complete for
+        shell: clap_complete::Shell,
+    },
+    /// Generate files for packages
+    #[command(subcommand, hide = true)]
+    Generate(generate::Generate),
 }
 
 /// Understands the program's arguments, the first of which is its name.
@@ -50,6 +59,8 @@ impl Cli {
             Verb::Kubeconfig(args) => args.carry_out(),
             Verb::Boot(args) => args.carry_out(),
             Verb::Local(args) => args.carry_out(),
+            Verb::Completions { shell } => generate::completions(shell),
+            Verb::Generate(what) => what.carry_out(),
         }
     }
 }

@@ -1,0 +1,33 @@
+//! Generates shell completions and man pages from the command-line definition.
+
+use super::Cli;
+use camino::Utf8PathBuf;
+use clap::{CommandFactory as _, Subcommand};
+use clap_complete::Shell;
+use e2d_terminal::exit::Failure;
+use e2d_terminal::output;
+
+/// What to generate.
+#[derive(Debug, Subcommand)]
+pub enum Generate {
+    /// Write one man page per command
+    Man {
+        /// Output directory
+        #[arg(long, value_name = "DIR")]
+        dir: Utf8PathBuf,
+    },
+}
+
+impl Generate {
+    pub(super) fn carry_out(self) -> Result<(), Failure> {
+        let Self::Man { dir } = self;
+        fs_err::create_dir_all(&dir).map_err(Failure::failed)?;
+        clap_mangen::generate_to(Cli::command(), dir).map_err(Failure::failed)
+    }
+}
+
+pub(super) fn completions(shell: Shell) -> Result<(), Failure> {
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Cli::command(), "control-plane", &mut script);
+    output::print(&String::from_utf8_lossy(&script))
+}
