@@ -4,9 +4,11 @@
 //! them run, so that one run shows everything. The cheap ones come first.
 
 mod arrows;
+mod linters;
 mod modules;
 mod promises;
 mod sizes;
+mod tiers;
 mod tree;
 mod words;
 
@@ -70,11 +72,16 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     judge("modules", Ok(modules::check(&tree)));
     judge("words", Ok(words::check(&tree)));
     judge("promises", Ok(promises::check(&tree)));
+    judge("test tiers", Ok(tiers::check(&tree)));
+    judge("shellcheck", linters::shellcheck(workspace, &tree));
+    judge("cfn-lint", linters::cfn_lint(workspace, &tree));
     judge("systemd unit", says(&mut Command::new(workspace.root.join("deploy/systemd/test.sh"))));
     judge("format", says(cargo().args(["fmt", "--all", "--", "--check", "--files-with-diff"])));
     judge("dependencies", says(parts::deny(workspace).args(["check", "bans", "licenses", "sources"])));
     judge("clippy", says(&mut compile(&["clippy", "--all-targets"], &["--", "--deny", "warnings"])));
-    judge("documentation", says(compile(&["doc", "--no-deps"], &[]).env("RUSTDOCFLAGS", "--deny warnings")));
+    // `--examples` activates the features of dev-dependencies, so that rustdoc reuses what clippy has checked.
+    let targets = ["--lib", "--examples", "--bin", "xtask", "--bin", "e2d-bench"];
+    judge("documentation", says(compile(&["doc", "--no-deps"], &targets).env("RUSTDOCFLAGS", "--deny warnings")));
     Ok(failed)
 }
 

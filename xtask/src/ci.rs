@@ -6,7 +6,7 @@
 use crate::out;
 use crate::tally::Tally;
 use crate::workspace::Workspace;
-use crate::{check, parts, sim, test};
+use crate::{build, check, parts, sim, test};
 use anyhow::Result;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
@@ -35,11 +35,11 @@ pub(crate) fn run(workspace: &Workspace) -> ExitCode {
             Ok(Tally { passed: 0, failed: failed.len() as u64 })
         });
         step("build", &mut || {
-            test::build()?;
+            build::tests()?;
             Ok(Tally::default())
         });
     });
-    step("test", &mut || Ok(test::all(workspace, &[])?.1));
+    step("test", &mut || test::tier(workspace, false, &[]));
     step("sim", &mut || sim::worlds(workspace, SEEDS));
     for (name, time, well) in times {
         out::data(&format!("{:4} {name:6} {:>5} s", if well { "ok" } else { "FAIL" }, time.as_secs()));

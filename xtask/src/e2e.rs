@@ -2,7 +2,7 @@
 
 use crate::out;
 use crate::parts::{self, EtcdVersion, MINORS};
-use crate::test::Bench;
+use crate::test::{self, Selection, Versions};
 use crate::workspace::Workspace;
 use anyhow::{Result, bail};
 use std::process::ExitCode;
@@ -15,31 +15,23 @@ pub(crate) fn run(workspace: &Workspace, suite: &str, all_versions: bool, all_mi
     if workspace.package(&package).is_none() {
         bail!("there is no suite {suite:?}; there are: {}", suites(workspace).join(", "));
     }
-    let wanted = if all_versions { &EtcdVersion::ALL[..] } else { &[EtcdVersion::DEFAULT] };
-    let mut bench = Bench::prepare(workspace, wanted)?;
+    let versions =
+        if all_versions { Versions::ALL } else { Versions { etcd: Versions::DEFAULT.etcd, ..Versions::ALL } };
     let crates = [package, format!("e2d-{suite}")].into_iter().filter(|name| workspace.package(name).is_some());
-    let packages: Vec<String> = crates.collect();
-    // What is compiled for the whole workspace serves every suite, and its programs come with it.
-    let all = ["--workspace".to_owned()];
-    let (mut ok, mut tally) = bench.nextest(workspace, &packages, &all)?;
-    for version in wanted.iter().filter(|version| **version != EtcdVersion::DEFAULT) {
-        bench.long_stories = *version;
-        let long = [&all[..], &[LONG_STORIES.to_owned()]].concat();
-        let (well, more) = bench.nextest(workspace, &packages, &long)?;
-        ok &= well;
-        tally += more;
+    let selection = Selection::parse(&crates.map(|name| format!("--package={name}")).collect::<Vec<_>>())?;
+    let mut tally = test::selected(workspace, selection.clone(), versions)?;
+    for &fault_tests in versions.etcd.iter().filter(|version| **version != EtcdVersion::DEFAULT) {
+        let mut long = selection.clone();
+        long.restrict(&format!("test({LONG_STORIES})"));
+        tally += test::selected(workspace, long, Versions { fault_tests, ..versions })?;
     }
-    for (part, name) in MINORS.into_iter().skip(1).filter(|_| all_minors) {
-        parts::ensure(workspace, &[part])?;
-        bench.kubernetes = name;
+    for (kubernetes, name) in MINORS.into_iter().skip(1).filter(|_| all_minors) {
         out::note(&format!("== {name}"));
-        let (well, more) = bench.nextest(workspace, &packages, &all)?;
-        ok &= well;
-        tally += more;
+        parts::install(workspace, kubernetes)?;
+        tally += test::selected(workspace, selection.clone(), Versions { kubernetes, ..versions })?;
     }
-    bench.note_what_is_left_out();
     tally.print();
-    Ok(if ok { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if tally.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
 fn suites(workspace: &Workspace) -> Vec<&str> {

@@ -1,10 +1,11 @@
 //! `cargo xtask fix`: the twin of `check` that mends what a program can mend.
 
+use crate::build;
 use crate::parts::{self, Part};
 use crate::program::{self, cargo};
 use crate::workspace::Workspace;
 use anyhow::Result;
-use std::process::ExitCode;
+use std::process::{Command, ExitCode};
 
 /// Files that our own programs write, and the program and arguments that print each. A test of the program says when one is old.
 const GENERATED: [(&str, [&str; 3]); 5] = [
@@ -22,8 +23,9 @@ pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
     program::run(&mut clippy)?;
     // After clippy: what it wrote is formatted too.
     program::run(cargo().args(["fmt", "--all"]))?;
-    for (path, [package, arguments @ ..]) in GENERATED {
-        let text = program::read(cargo().args(["run", "--quiet", "--package", package, "--"]).args(arguments))?;
+    build::binaries(&["e2d", "control-plane"])?;
+    for (path, [binary, arguments @ ..]) in GENERATED {
+        let text = program::read(Command::new(workspace.target.join("debug").join(binary)).args(arguments))?;
         fs_err::write(workspace.root.join(path), text)?;
     }
     Ok(ExitCode::SUCCESS)

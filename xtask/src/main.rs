@@ -4,12 +4,14 @@
 //! everything else to stderr. Exit code 0 is done, 1 failed, 2 usage.
 
 mod bench;
+mod build;
 mod check;
 mod ci;
 mod e2e;
 mod fix;
 mod fuzz;
 mod out;
+mod package;
 mod parts;
 mod program;
 mod sim;
@@ -20,6 +22,7 @@ mod workspace;
 
 use anyhow::Result;
 use bench::Benchmark;
+use camino::Utf8PathBuf;
 use clap::{Parser, Subcommand};
 use parts::{EtcdVersion, Part};
 use std::process::ExitCode;
@@ -46,15 +49,27 @@ enum Verb {
         /// Goes on with the data of the last run instead of starting empty.
         #[arg(long)]
         keep: bool,
+        /// Runs e2d in an emulated EC2 Auto Scaling group; requires root.
+        #[arg(long, conflicts_with_all = ["nodes", "etcd", "keep"])]
+        aws: bool,
     },
     /// Installs the programs that building and testing take, and prints what is where.
     Parts {
         /// Which ones [default: all].
         names: Vec<Part>,
     },
-    /// Runs all tests of the workspace.
+    /// Builds tarballs and Debian packages in target/release/packages.
+    Package {
+        /// Packages the existing binaries in DIR, such as target/debug, into DIR/packages.
+        #[arg(long, value_name = "DIR")]
+        binaries: Option<Utf8PathBuf>,
+    },
+    /// Runs the default tier of tests, and reports what it left out.
     Test {
-        /// Passed on to cargo-nextest, to run some of them: `cargo xtask test -- -p e2d-core quorum`.
+        /// Runs every test, with all etcd versions and the pinned Kubernetes.
+        #[arg(long)]
+        all: bool,
+        /// Arguments for cargo-nextest, which select from all tiers: `cargo xtask test -- -p e2d-core quorum`.
         #[arg(last = true)]
         select: Vec<String>,
     },
@@ -117,9 +132,11 @@ fn main() -> ExitCode {
 fn run(verb: Verb) -> Result<ExitCode> {
     let workspace = Workspace::find()?;
     match verb {
-        Verb::Up { nodes, etcd, keep } => up::run(&workspace, nodes.parse()?, etcd, keep),
+        Verb::Up { aws: true, .. } => up::aws::run(&workspace),
+        Verb::Up { nodes, etcd, keep, aws: false } => up::run(&workspace, nodes.parse()?, etcd, keep),
         Verb::Parts { names } => Ok(parts::run(&workspace, &names)),
-        Verb::Test { select } => test::run(&workspace, &select),
+        Verb::Package { binaries } => package::run(&workspace, binaries.as_deref()),
+        Verb::Test { all, select } => test::run(&workspace, all, &select),
         Verb::Check => check::run(&workspace),
         Verb::Fix => fix::run(&workspace),
         Verb::Sim { arguments } => sim::run(&workspace, &arguments),

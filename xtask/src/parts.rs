@@ -2,9 +2,10 @@
 //!
 //! A part is installed once for all checkouts and found again by looking, never by a memory of having
 //! installed it. Nothing is fetched but by package managers: Debian's packages, Go's modules, Rust's
-//! crates; each from a version pinned in this repository where the version matters. No service is
+//! crates, PyPI, conda-forge; each from a version pinned in this repository where the version matters. No service is
 //! started, and etcd never becomes a program of this machine: it stays in the cache folder.
 
+mod conda;
 mod debian;
 mod etcd;
 mod golang;
@@ -23,7 +24,7 @@ use std::process::{Command, ExitCode};
 
 pub(crate) use golang::has_go;
 pub(crate) use kubernetes::MINORS;
-pub(crate) use tools::{deny, nextest};
+pub(crate) use tools::{deb, deny, nextest};
 
 /// A program, or a few that belong together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -34,6 +35,7 @@ pub(crate) enum Part {
     Openssl,
     Systemd,
     Zstd,
+    Shellcheck,
     #[value(name = "etcd-3.4")]
     Etcd34,
     #[value(name = "etcd-3.5")]
@@ -43,6 +45,7 @@ pub(crate) enum Part {
     #[value(name = "etcd-3.7")]
     Etcd37,
     Kubernetes,
+    KubernetesPrebuilt,
     #[value(name = "kubernetes-1.35")]
     Kubernetes135,
     #[value(name = "kubernetes-1.34")]
@@ -53,6 +56,7 @@ pub(crate) enum Part {
     Moto,
     CargoNextest,
     CargoDeny,
+    CargoDeb,
 }
 
 /// A minor version of etcd that e2d supports.
@@ -71,8 +75,6 @@ pub(crate) enum EtcdVersion {
 impl EtcdVersion {
     /// All of them, oldest first.
     pub(crate) const ALL: [Self; 4] = [Self::V3_4, Self::V3_5, Self::V3_6, Self::V3_7];
-    /// Those that every change is tested with.
-    pub(crate) const GATE: [Self; 3] = [Self::V3_4, Self::V3_5, Self::V3_6];
     /// What runs where nobody asks for another: the version that Kubernetes of today is shipped with.
     pub(crate) const DEFAULT: Self = Self::V3_6;
 
@@ -107,16 +109,8 @@ pub(crate) struct Installed {
     pub(crate) starts: &'static str,
 }
 
-/// What takes long to compile, and no package manager.
-pub(crate) const COMPILED: [Part; 7] = [
-    Part::CargoNextest,
-    Part::Kubernetes,
-    Part::AwsIamAuthenticator,
-    Part::Etcd36,
-    Part::Etcd37,
-    Part::Etcd35,
-    Part::Versitygw,
-];
+/// The parts of the default test tier that are slow to install and do not use apt.
+pub(crate) const COMPILED: [Part; 4] = [Part::CargoNextest, Part::KubernetesPrebuilt, Part::Etcd36, Part::Versitygw];
 
 /// Installs what is missing of `parts`.
 ///
@@ -127,7 +121,8 @@ pub(crate) fn ensure(workspace: &Workspace, parts: &[Part]) -> Result<Vec<Instal
     parts.iter().map(|part| install(workspace, *part)).collect()
 }
 
-fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
+/// Installs one part if it is missing.
+pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
     let built = |name: &str, package: &str, starts: &'static str| {
         let path = golang::build(workspace, name, &[(name, package)])?.join(name);
         Ok(Installed { name: name.into(), version: number(&read_build(&path)?), path: path.into(), starts })
@@ -157,11 +152,16 @@ fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
             debian::install("zstd", || true, &["zstd"])?;
             on_path("zstd", &["--version"], "called by benchmarks, as what a person types")
         }
+        Part::Shellcheck => {
+            debian::install("shellcheck", || true, &["shellcheck"])?;
+            on_path("shellcheck", &["--version"], "cargo xtask check")
+        }
         Part::Etcd34 => etcd::install_packaged(workspace, EtcdVersion::V3_4),
         Part::Etcd35 => etcd::install_built(workspace, EtcdVersion::V3_5),
         Part::Etcd36 => etcd::install_built(workspace, EtcdVersion::V3_6),
         Part::Etcd37 => etcd::install_built(workspace, EtcdVersion::V3_7),
         Part::Kubernetes => kubernetes::install(workspace, "kubernetes"),
+        Part::KubernetesPrebuilt => kubernetes::install_prebuilt(workspace),
         Part::Kubernetes135 => kubernetes::install(workspace, "kubernetes-1.35"),
         Part::Kubernetes134 => kubernetes::install(workspace, "kubernetes-1.34"),
         Part::Machine => machine::install(workspace),
@@ -175,6 +175,10 @@ fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Moto => python::install(workspace, "moto", "moto_server", "called by tests, as AWS"),
         Part::CargoNextest => tools::install(workspace, &tools::NEXTEST),
         Part::CargoDeny => tools::install(workspace, &tools::DENY),
+        Part::CargoDeb => {
+            debian::install("dpkg-shlibdeps", || true, &["dpkg-dev"])?;
+            tools::install(workspace, &tools::DEB)
+        }
     }
 }
 

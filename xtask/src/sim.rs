@@ -1,9 +1,9 @@
 //! `cargo xtask sim`: runs the simulator. What its arguments mean is its own business.
 
 use crate::parts::{self, Part};
-use crate::program::{self, cargo};
 use crate::tally::Tally;
-use crate::workspace::{Workspace, is_ci};
+use crate::workspace::Workspace;
+use crate::{build, program};
 use anyhow::{Context, Result};
 use std::process::{Command, ExitCode};
 
@@ -28,11 +28,6 @@ pub(crate) fn worlds(workspace: &Workspace, seeds: u32) -> Result<Tally> {
 
 /// The simulator, up to its own arguments. It is built as the tests build it, optimized where it counts.
 fn command(workspace: &Workspace) -> Result<Command> {
-    let mut build = cargo();
-    build.args(["build", "--quiet", "--workspace", "--bin", PROGRAM]);
-    if is_ci() {
-        build.arg("--locked");
-    }
-    program::run(&mut build)?;
+    build::binaries(&[PROGRAM])?;
     Ok(Command::new(workspace.target.join("debug").join(PROGRAM)))
 }

@@ -5,12 +5,13 @@
 //! again, so that the reader may kill what they like. All that it makes is in `up/` in cargo's target
 //! folder, and is thrown away by the next run unless that says `--keep`. Only loopback is touched.
 
+pub(crate) mod aws;
 mod node;
 mod table;
 
+use crate::build::compile;
 use crate::out;
 use crate::parts::{self, EtcdVersion, Part};
-use crate::test::compile;
 use crate::workspace::Workspace;
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -35,7 +36,7 @@ pub(crate) fn run(workspace: &Workspace, nodes: u8, etcd: Option<EtcdVersion>, k
     let version = etcd.unwrap_or(if parts::has_go() { EtcdVersion::DEFAULT } else { EtcdVersion::V3_4 });
     let installed = parts::ensure(workspace, &[Part::Protoc, version.part()])?;
     let etcd = installed.last().context("no etcd is installed")?;
-    compile(&["--package", "e2d"])?;
+    compile(&["--package", "e2d", "--no-default-features"])?;
     let setting = Setting {
         e2d: workspace.target.join("debug/e2d"),
         etcd: etcd.path.clone().into(),

@@ -64,15 +64,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_readme_names_the_pinned_versions() {
+    fn contributing_names_the_pinned_versions() {
         let own = Utf8PathBuf::from(std::env::var("CARGO_MANIFEST_DIR").unwrap());
         let root = own.parent().unwrap();
-        let readme = fs_err::read_to_string(root.join("README.md")).unwrap();
+        let guide = fs_err::read_to_string(root.join("CONTRIBUTING.md")).unwrap();
         for version in ["3.5", "3.6", "3.7"] {
             let modules = fs_err::read_to_string(root.join(format!("tests/parts/etcd-{version}/go.mod"))).unwrap();
             let line = modules.lines().find(|line| line.contains("go.etcd.io/etcd/server/v3 v")).unwrap();
             let pinned = number(line.trim().trim_end_matches("// indirect"));
-            assert!(readme.contains(&pinned), "README.md does not name etcd {pinned}");
+            assert!(guide.contains(&pinned), "CONTRIBUTING.md does not name etcd {pinned}");
         }
     }
 }

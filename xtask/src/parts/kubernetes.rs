@@ -1,6 +1,6 @@
 //! The programs of Kubernetes, built by Go, in the versions that `go.mod` pins in folders under `tests/parts`: the three newest minors.
 
-use super::{Installed, Part, golang};
+use super::{Installed, Part, conda, golang};
 use crate::workspace::Workspace;
 use anyhow::{Context, Result};
 
@@ -13,12 +13,27 @@ const PROGRAMS: [(&str, &str); 5] = [
     ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
 ];
 
-/// The parts, the newest first, which is the one that every change is tested with.
+/// The parts, the newest first, which is the one that `cargo xtask test --all` uses.
 pub(crate) const MINORS: [(Part, &str); 3] = [
     (Part::Kubernetes, "kubernetes"),
     (Part::Kubernetes135, "kubernetes-1.35"),
     (Part::Kubernetes134, "kubernetes-1.34"),
 ];
+
+/// The version to take from conda-forge.
+const PREBUILT: &str = "1.34.3";
+const STARTS: &str = "control-plane local up --programs PATH";
+
+/// Installs conda-forge's binaries, or else builds the newest minor.
+pub(super) fn install_prebuilt(workspace: &Workspace) -> Result<Installed> {
+    let name = "kubernetes-prebuilt";
+    let path = workspace.parts().join(name);
+    let packages = ["server", "node", "client"].map(|package| format!("kubernetes-{package}={PREBUILT}"));
+    if !conda::install(&path, &packages, &PROGRAMS.map(|(program, _)| program)) {
+        return install(workspace, "kubernetes");
+    }
+    Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), starts: STARTS })
+}
 
 /// `name` is that of a folder under `tests/parts`.
 pub(super) fn install(workspace: &Workspace, name: &str) -> Result<Installed> {
@@ -26,8 +41,7 @@ pub(super) fn install(workspace: &Workspace, name: &str) -> Result<Installed> {
     let version =
         version(&modules).with_context(|| format!("tests/parts/{name}/go.mod does not name k8s.io/kubernetes"))?;
     let path = golang::build_linked(workspace, name, &PROGRAMS, &stamp(version))?;
-    let starts = "control-plane local up --programs PATH";
-    Ok(Installed { name: name.into(), version: version.into(), path: path.into(), starts })
+    Ok(Installed { name: name.into(), version: version.into(), path: path.into(), starts: STARTS })
 }
 
 /// `1.36.3`, of the line `k8s.io/kubernetes v1.36.3`.

@@ -1,20 +1,22 @@
-//! Cargo's companions, built from crates.io into the cache folder.
+//! Cargo's companions, prebuilt by conda-forge or built from crates.io, in the cache folder.
 //!
-//! Built without optimization: it takes less than a minute instead of many, and both spend their time
+//! Built without optimization: it takes less than a minute instead of many, and they spend their time
 //! waiting for others.
 
 use super::lock::Lock;
-use super::{Installed, number};
+use super::{Installed, conda, number};
 use crate::program::{cargo, read, run};
 use crate::workspace::Workspace;
 use anyhow::Result;
-use camino::Utf8PathBuf;
+use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
 /// One program from crates.io, at one version.
 pub(super) struct Tool {
     name: &'static str,
     version: &'static str,
+    /// The version to take from conda-forge.
+    prebuilt: Option<&'static str>,
     /// More arguments of `cargo install`.
     arguments: &'static [&'static str],
     starts: &'static str,
@@ -24,13 +26,33 @@ pub(super) struct Tool {
 pub(super) const NEXTEST: Tool = Tool {
     name: "cargo-nextest",
     version: "0.9.151",
+    prebuilt: Some("0.9.132"),
     arguments: &["--no-default-features", "--features", "default-no-update"],
     starts: "cargo xtask test",
 };
 
 /// Judges the dependencies.
-pub(super) const DENY: Tool =
-    Tool { name: "cargo-deny", version: "0.20.2", arguments: &[], starts: "cargo xtask check" };
+pub(super) const DENY: Tool = Tool {
+    name: "cargo-deny",
+    version: "0.20.2",
+    prebuilt: Some("0.19.0"),
+    arguments: &[],
+    starts: "cargo xtask check",
+};
+
+/// Builds Debian packages. Without default features it compresses with the system's `xz`, which is optimized.
+pub(super) const DEB: Tool = Tool {
+    name: "cargo-deb",
+    version: "3.8.0",
+    prebuilt: None,
+    arguments: &["--no-default-features"],
+    starts: "cargo xtask package",
+};
+
+/// The installed `cargo-deb`.
+pub(crate) fn deb(workspace: &Workspace) -> Command {
+    Command::new(path(workspace, &DEB))
+}
 
 /// The installed `cargo-nextest`.
 pub(crate) fn nextest(workspace: &Workspace) -> Command {
@@ -48,13 +70,15 @@ fn path(workspace: &Workspace, tool: &Tool) -> Utf8PathBuf {
     workspace.cache.join("tools/bin").join(tool.name)
 }
 
-/// Builds `tool` unless its very version is there.
+/// Installs `tool` unless one of its pinned versions is there.
 pub(super) fn install(workspace: &Workspace, tool: &Tool) -> Result<Installed> {
     let root = workspace.cache.join("tools");
     let path = path(workspace, tool);
-    let _lock = Lock::of(&root)?;
     let version = || read(Command::new(&path).arg("--version")).map(|text| number(&text));
-    if !version().is_ok_and(|version| version == tool.version) {
+    let directory = root.join(tool.name);
+    let _lock = Lock::of(&root)?;
+    let is_pinned = version().is_ok_and(|version| version == tool.version || Some(version.as_str()) == tool.prebuilt);
+    if !is_pinned && !link_prebuilt(tool, &directory, &path)? {
         let mut install = cargo();
         install
             .args(["install", "--locked", "--force", "--quiet", "--root", root.as_str()])
@@ -69,4 +93,15 @@ pub(super) fn install(workspace: &Workspace, tool: &Tool) -> Result<Installed> {
         fs_err::remove_dir_all(root.join("build"))?;
     }
     Ok(Installed { name: tool.name.into(), version: version()?, path: path.into(), starts: tool.starts })
+}
+
+/// Installs conda-forge's build into `directory` and links it to `path`. Returns whether one is available.
+fn link_prebuilt(tool: &Tool, directory: &Utf8Path, path: &Utf8Path) -> Result<bool> {
+    let install = |version| conda::install(directory, &[format!("{}={version}", tool.name)], &[tool.name]);
+    if !tool.prebuilt.is_some_and(install) {
+        return Ok(false);
+    }
+    fs_err::create_dir_all(path.parent().unwrap_or(directory))?;
+    read(Command::new("ln").arg("-sfr").arg(directory.join(tool.name)).arg(path))?;
+    Ok(true)
 }

@@ -1,0 +1,113 @@
+//! Which tests need which programs. Only the prerequisites of selected tests are installed.
+
+use crate::parts::Part;
+
+/// A prerequisite of tests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Need {
+    Part(Part),
+    /// Root, `ip` and `nft`.
+    Namespaces,
+    /// The etcd versions of this run.
+    EtcdVersions,
+    /// The Kubernetes version of this run.
+    Kubernetes,
+    /// Debian packages of the binaries under test.
+    Packages,
+}
+
+/// A substring of a nextest binary ID, and substrings of test names separated by `|`. An empty string matches everything.
+type Tests = (&'static str, &'static str);
+
+const NEEDS: &[(Need, &[Tests])] = &[
+    (Need::Namespaces, &[("::netns", ""), ("", "netns::")]),
+    (Need::Part(Part::Openssl), &[("e2d-pki::", ""), ("::netns", "")]),
+    (Need::Part(Part::Zstd), &[("e2d-tests-cli::", "compatibility::")]),
+    (Need::EtcdVersions, &[("e2d::", ""), ("e2d-tests-etcd::", ""), ("e2d-tests-cli::", "")]),
+    (
+        Need::Part(Part::Etcd34),
+        &[
+            ("e2d-etcd::", "v3_4::"),
+            ("::", "etcd_3_4"),
+            ("e2d::", "disks::|doors::|drills::|imports::|orders::|programs::"),
+            ("e2d-tests-cli::netns", "reaching::"),
+            ("e2d-tests-etcd::", "plain_etcd_is_adopted|data_of_a_newer_etcd|moves::"),
+        ],
+    ),
+    (
+        Need::Part(Part::Etcd35),
+        &[
+            ("e2d-etcd::", "v3_5::|restores::v3_4::|v3_4::data_of_a_newer_etcd"),
+            ("e2d::", "backups_of_older_etcds|an_upgraded_etcd"),
+            ("e2d-tests-etcd::", "data_of_a_newer_etcd"),
+        ],
+    ),
+    (
+        Need::Part(Part::Etcd36),
+        &[
+            ("e2d-etcd::", "v3_6::|restores::a_|scratch::a_|data_of_a_newer_etcd"),
+            ("e2d-pki::", "etcd::"),
+            ("e2d-tests-kube::", ""),
+            ("e2d-tests-cloud::", ""),
+        ],
+    ),
+    (
+        Need::Part(Part::Etcd37),
+        &[("e2d-etcd::", "v3_7::|v3_6::data_of_a_newer_etcd"), ("e2d-tests-etcd::", "data_of_a_newer_etcd")],
+    ),
+    (
+        Need::Part(Part::Versitygw),
+        &[
+            ("::", "versitygw"),
+            ("e2d-aws::", ""),
+            ("e2d::", ""),
+            ("e2d-tests-etcd::netns", ""),
+            ("e2d-tests-cloud::", ""),
+        ],
+    ),
+    (
+        Need::Part(Part::Moto),
+        &[("::", "moto"), ("e2d-aws::", ""), ("e2d-ec2::", ""), ("e2d::", "kms"), ("e2d-tests-cloud::", "")],
+    ),
+    (Need::Kubernetes, &[("e2d-tests-kube::", "controllers::|renewals::|restores::|machines::|rollouts::|runbooks::")]),
+    (Need::Part(Part::AwsIamAuthenticator), &[("e2d-tests-kube::", "machines::|rollouts::|runbooks::")]),
+    (Need::Part(Part::Machine), &[("e2d-tests-kube::", "machines::|rollouts::|runbooks::|packages::")]),
+    (Need::Packages, &[("e2d-tests-kube::", "packages::")]),
+];
+
+/// The prerequisites of these tests (binary ID and name), each with a nextest filter for the tests that need it.
+pub(super) fn of(selected: &[(&str, &str)]) -> Vec<(Need, String)> {
+    let is_selected = |(binaries, names): &Tests| {
+        let mut tests = selected.iter().filter(|(binary, _)| binary.contains(binaries));
+        tests.any(|(_, name)| names.split('|').any(|part| name.contains(part)))
+    };
+    let needs = NEEDS.iter().filter_map(|(need, tests)| {
+        let filters: Vec<String> = tests.iter().copied().filter(is_selected).map(filter).collect();
+        (!filters.is_empty()).then(|| (*need, filters.join(" + ")))
+    });
+    needs.collect()
+}
+
+fn filter(tests: Tests) -> String {
+    match tests {
+        (binaries, "") => format!("binary_id(~{binaries})"),
+        ("", names) => format!("test(/{names}/)"),
+        (binaries, names) => format!("(binary_id(~{binaries}) & test(/{names}/))"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unit_tests_need_nothing() {
+        assert_eq!(of(&[("e2d", "cli::orders::parses"), ("e2d-core::promises", "drills::are_due")]), []);
+    }
+
+    #[test]
+    fn a_test_needs_only_its_own_etcd_version() {
+        let needs = of(&[("e2d-etcd::real", "life::v3_4::starts")]);
+        assert_eq!(needs, [(Need::Part(Part::Etcd34), "(binary_id(~e2d-etcd::) & test(/v3_4::/))".to_owned())]);
+    }
+}
