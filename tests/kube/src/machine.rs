@@ -36,7 +36,17 @@ impl Machine {
         (1..=machines).map(|number| Self::start(test, &network, number)).collect()
     }
 
-    /// Starts it, and waits until its systemd has started everything.
+    /// Starts a machine that has etcd in `/usr/local/bin`, and nothing from this repository.
+    ///
+    /// # Errors
+    ///
+    /// As [`Machine::start_all`].
+    pub fn start_clean(test: &str) -> Result<Self> {
+        let etcd = Parts::locate()?.etcd(EtcdVersion::DEFAULT)?;
+        Self::boot(Scratch::new(test)?, &Arc::new(Network::new(1)?), 1, &[format!("{etcd}:/usr/local/bin")])
+    }
+
+    /// Starts a machine with the binaries and units of a controller.
     fn start(test: &str, network: &Arc<Network>, number: u8) -> Result<Self> {
         let (parts, scratch) = (Parts::locate()?, Scratch::new(test)?);
         let own = Parts::e2d()?;
@@ -51,7 +61,17 @@ impl Machine {
             (&kubernetes, &["kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kubectl"]),
         ];
         install_units(&scratch)?;
+        let mut mounts = Vec::new();
+        for (folder, names) in programs {
+            mounts.extend(names.iter().map(|name| format!("{folder}/{name}:/usr/bin/{name}")));
+        }
+        let machine = Self::boot(scratch, network, number, &mounts)?;
+        machine.said("sh", &["-c", PREPARE])?;
+        Ok(machine)
+    }
 
+    /// Boots with read-only bind mounts (`SOURCE:TARGET`), and waits until systemd has started all units.
+    fn boot(scratch: Scratch, network: &Arc<Network>, number: u8, mounts: &[String]) -> Result<Self> {
         let mut machine = network.node(number).command("unshare");
         machine.args([
             "--mount",
@@ -63,10 +83,8 @@ impl Machine {
             "sh",
             SCRIPT,
         ]);
-        machine.arg(parts.machine()?).arg(scratch.path());
-        for (folder, names) in programs {
-            machine.args(names.iter().map(|name| format!("--bind-ro={folder}/{name}:/usr/bin/{name}")));
-        }
+        machine.arg(Parts::locate()?.machine()?).arg(scratch.path());
+        machine.args(mounts.iter().map(|mount| format!("--bind-ro={mount}")));
         let process = scratch.spawn("machine", &mut machine)?;
         let leader = wait_for(STARTS_WITHIN, "the machine's first process", || {
             // unshare, which became systemd-nspawn's parent, and the one that it started.
@@ -79,7 +97,6 @@ impl Machine {
         let journal = Journal { leader, is_told: true };
         let machine = Self { journal, process, _groups: groups, scratch, network: Arc::clone(network), number };
         wait_for(STARTS_WITHIN, "the machine", || machine.said("systemctl", &["is-system-running", "--wait"]))?;
-        machine.said("sh", &["-c", PREPARE])?;
         Ok(machine)
     }
 

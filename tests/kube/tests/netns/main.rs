@@ -5,6 +5,8 @@ mod controllers;
 #[cfg(test)]
 mod machines;
 #[cfg(test)]
+mod packages;
+#[cfg(test)]
 mod renewals;
 #[cfg(test)]
 mod restores;

@@ -1,0 +1,92 @@
+//! The packages, installed on a clean systemd machine that cannot see the checkout.
+
+use anyhow::{Context, Result, ensure};
+use e2d_testkit::{Parts, blocks, wait_for};
+use e2d_tests_kube::Machine;
+use std::time::Duration;
+
+const GUIDE: &str = include_str!("../../../../docs/install.md");
+const TIMEOUT: Duration = Duration::from_mins(1);
+
+/// A machine with etcd, and the output of `cargo xtask package` in `/root`.
+fn machine(test: &str) -> Result<Machine> {
+    let packages = Parts::e2d()?.with_file_name("packages");
+    let sums = fs_err::read_to_string(packages.join("SHA256SUMS"))
+        .context("build the packages: cargo xtask package --binaries target/debug")?;
+    let machine = Machine::start_clean(test)?;
+    for name in sums.lines().filter_map(|line| line.rsplit(' ').next()).chain(["SHA256SUMS"]) {
+        fs_err::copy(packages.join(name), machine.file("/root").join(name))?;
+    }
+    Ok(machine)
+}
+
+fn shell(machine: &Machine, script: &str) -> Result<String> {
+    let mut shell = machine.command("timeout");
+    shell.env_clear().env("PATH", "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+    let output = e2d_tests_kube::said(shell.args(["180", "sh", "-euxc", &format!("cd /root\n{script}")]))?;
+    Ok(output.trim().to_owned())
+}
+
+/// Runs the block of the installation guide that contains `text`.
+fn follow_guide(machine: &Machine, text: &str) -> Result<String> {
+    let block = blocks(GUIDE).into_iter().find(|block| block.contains(text));
+    shell(machine, block.with_context(|| format!("docs/install.md has no block with {text:?}"))?)
+}
+
+/// The process IDs of e2d and etcd.
+fn processes(machine: &Machine) -> Result<String> {
+    shell(machine, "systemctl show --property=MainPID --value e2d; busybox pidof etcd")
+}
+
+#[test]
+fn debian_package_serves_backs_up_restores_and_upgrades() -> Result<()> {
+    let machine = machine("deb")?;
+    let run = |script: &str| shell(&machine, script);
+    follow_guide(&machine, "./e2d_")?;
+    let state = run("systemctl show --property=ActiveState,UnitFileState --value e2d")?;
+    ensure!(state == "inactive\ndisabled", "{state}");
+    run("ls /usr/share/man/man1/e2d-run.1.gz /usr/share/bash-completion/completions/e2d")?;
+
+    follow_guide(&machine, "systemctl enable --now e2d")?;
+    run("etcdctl put k/1 snapshot; e2d snapshot save --data-dir /var/lib/etcd/data; etcdctl put k/2 delta")?;
+    run("systemctl stop e2d; rm -r /var/lib/etcd/data; systemctl start e2d")?;
+    let values = || run("etcdctl get --prefix k/ --print-value-only");
+    ensure!(values()? == "snapshot\ndelta");
+
+    let before = processes(&machine)?;
+    run("dpkg --install e2d_*.deb")?;
+    wait_for(TIMEOUT, "e2d to run the new binary", || {
+        run("test /proc/$(systemctl show --property=MainPID --value e2d)/exe -ef /usr/bin/e2d
+             e2d snapshot save --data-dir /var/lib/etcd/data")
+    })?;
+    ensure!(processes(&machine)? == before, "the upgrade restarted e2d or etcd");
+
+    run("dpkg --purge e2d; test ! -e /usr/bin/e2d; test -s /var/lib/etcd/data/member/snap/db")?;
+    run("! busybox pidof e2d etcd")?;
+    run("dpkg --install e2d_*.deb; systemctl start e2d")?;
+    ensure!(values()? == "snapshot\ndelta");
+    machine.passed()
+}
+
+#[test]
+fn control_plane_package_installs_and_uninstalls() -> Result<()> {
+    let machine = machine("deb-control-plane")?;
+    follow_guide(&machine, "./control-plane_")?;
+    shell(&machine, "control-plane --version; id kube-apiserver; ls /usr/share/man/man1/control-plane-boot.1.gz")?;
+    for unit in ["kube-apiserver", "aws-iam-authenticator"] {
+        let protection = shell(&machine, &format!("systemctl show --property=ProtectSystem --value {unit}"))?;
+        ensure!(protection == "strict", "{unit} lacks its hardening drop-in");
+    }
+    shell(&machine, "systemctl enable control-plane-boot; dpkg --purge control-plane")?;
+    shell(&machine, "test ! -L /etc/systemd/system/multi-user.target.wants/control-plane-boot.service")?;
+    machine.passed()
+}
+
+#[test]
+fn tarball_installs_a_working_service() -> Result<()> {
+    let machine = machine("tarball")?;
+    follow_guide(&machine, "--file e2d-")?;
+    follow_guide(&machine, "systemctl enable --now e2d")?;
+    ensure!(shell(&machine, "etcdctl put hello world")? == "OK");
+    machine.passed()
+}
