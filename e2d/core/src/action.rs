@@ -413,7 +413,7 @@ impl fmt::Display for StopReason {
             Self::Differs => {
                 f.write_str("it leads, and a majority of the others agrees on something else than it holds")
             }
-            Self::Hung => f.write_str("it is hung, and all other voters are healthy"),
+            Self::Hung => f.write_str("etcd is hung, and all other voters are healthy"),
             Self::Sealing(epoch) => write!(f, "epoch {epoch} is to end, by order"),
             Self::Cloned(addr) => write!(f, "another machine, at {addr}, runs a copy of this disk"),
         }

@@ -58,6 +58,13 @@ pub struct Cloud {
     error: Option<String>,
 }
 
+impl Cloud {
+    /// Returns whether gossip fails to reach a member whose instance is running.
+    pub(crate) fn has_unreachable_member(&self) -> bool {
+        self.unproved.values().any(|why| *why == Unproved::Listed(InstanceState::Running))
+    }
+}
+
 impl fmt::Display for InstanceState {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
@@ -106,7 +113,7 @@ impl World {
     fn judge_absence(&self, id: &str, previous: Option<&Unproved>) -> Option<Unproved> {
         let recorded = member_on(self, id).and_then(|member| member.launch.as_ref());
         let (Some(recorded), Some(own)) = (recorded, &self.me.launch) else { return Some(Unproved::NoLaunchInfo) };
-        if (&recorded.account, &recorded.region) != (&own.account, &own.region) {
+        if !recorded.shares_region(own) {
             return Some(Unproved::Elsewhere { recorded: recorded.clone(), own: own.clone() });
         }
         let since = if let Some(Unproved::Unlisted { since }) = previous { *since } else { self.now };

@@ -1,7 +1,7 @@
 //! When an instance's launch and termination may proceed (S4).
 //!
 //! An instance refresh terminates the next instance as soon as a launch hook is completed, and may terminate several
-//! at once. Both answers here keep a quorum in that case. Neither waits for an instance that has not been launched.
+//! at once. Both answers here keep a quorum in that case. A terminating instance never waits for its own replacement.
 
 use crate::ending::Next;
 use crate::id::NodeId;
@@ -9,6 +9,7 @@ use crate::lineage::{LineageState, Recorded};
 use crate::memory::Phase;
 use crate::observe::{Gate, World};
 use crate::plan::changes;
+use crate::quorum;
 use crate::word::{Departure, Word};
 use std::fmt;
 use std::time::Duration;
@@ -16,7 +17,9 @@ use std::time::Duration;
 /// How long a termination notice takes to reach the other nodes, including their own polling of IMDS.
 const ANNOUNCE_FOR: Duration = Duration::from_secs(2);
 /// How long termination waits for the first snapshot of an epoch.
-const FIRST_SNAPSHOT_WITHIN: Duration = Duration::from_mins(1);
+const FIRST_SNAPSHOT_WITHIN: Duration = Duration::from_mins(10);
+/// How long termination waits for another member's replacement to boot.
+const REPLACEMENT_WITHIN: Duration = Duration::from_mins(3);
 
 /// How far a new instance is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -24,7 +27,7 @@ pub enum Readiness {
     /// It has found no cluster to join or restore.
     #[default]
     Searching,
-    /// It is restoring or joining, or is a spare of a cluster that is changing.
+    /// It is restoring or waiting to, joining, or a spare of a cluster that is changing.
     Starting,
     /// It is a serving voter, a spare of a healthy cluster, or part of a paused one.
     Ready,
@@ -39,7 +42,7 @@ pub enum Delay {
     Announcing,
     /// Another terminating member leaves first.
     Turn(NodeId),
-    /// A spare is replacing another member.
+    /// Another member is being replaced.
     Replacement,
 }
 
@@ -68,7 +71,17 @@ pub fn readiness(world: &World) -> Readiness {
     }
     let is_failing = world.failures.values().any(|failure| failure.count >= 3) || world.trouble.is_some();
     let has_cluster = world.state.phase != Phase::Empty || world.words().any(|(_, word)| word.serves());
-    if has_cluster && !is_failing { Readiness::Starting } else { Readiness::Searching }
+    let awaits_restore = world.stored().is_some() && !world.cloud.has_unreachable_member();
+    if (has_cluster || awaits_restore) && !is_failing { Readiness::Starting } else { Readiness::Searching }
+}
+
+/// Lists the instances whose members keep this spare from becoming ready.
+#[must_use]
+pub fn unhealthy_instances(world: &World) -> Vec<&str> {
+    let is_spare = world.state.phase == Phase::Empty && other_voters(world, |_| true) > 0;
+    let is_down =
+        |member: &&Recorded| world.words().any(|(node, word)| Some(node) == member.node && !word.serves_clients());
+    voters(world).filter(|_| is_spare).filter(is_down).filter_map(|member| member.instance.as_deref()).collect()
 }
 
 /// Returns why this node should keep serving despite its termination notice; `None` if it should stop now.
@@ -84,8 +97,12 @@ pub fn delay(world: &World) -> Option<Delay> {
     }
     let is_voter = |node: NodeId| voters(world).any(|member| member.node == Some(node));
     let has_successor = world.words().any(|(node, word)| word.departure == Departure::Staying && !is_voter(node));
+    let remaining = other_voters(world, |word| word.departure != Departure::Stopping);
     if !has_successor || world.policy.size == 1 {
-        return None;
+        // When the group scales to zero, no voter stays.
+        let has_survivor = other_voters(world, |word| word.departure == Departure::Staying) > 0;
+        let breaks_quorum = has_survivor && !quorum::reached(remaining, world.policy.size);
+        return (breaks_quorum && elapsed < REPLACEMENT_WITHIN).then_some(Delay::Replacement);
     }
     if elapsed < ANNOUNCE_FOR {
         return Some(Delay::Announcing);
@@ -96,8 +113,7 @@ pub fn delay(world: &World) -> Option<Delay> {
     if let Some((node, _)) = world.words().find(is_earlier) {
         return Some(Delay::Turn(node));
     }
-    (other_voters(world, |word| word.departure != Departure::Stopping) + 1 < world.policy.size)
-        .then_some(Delay::Replacement)
+    (remaining + 1 < world.policy.size).then_some(Delay::Replacement)
 }
 
 /// Returns whether this node accepts writes that it could not flush, because it knows no snapshot for deltas to follow.

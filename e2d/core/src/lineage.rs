@@ -122,6 +122,13 @@ pub struct LaunchInfo {
     pub time: i64,
 }
 
+impl LaunchInfo {
+    /// Returns whether both instances are in the same region of the same account.
+    pub(crate) fn shares_region(&self, other: &Self) -> bool {
+        (&self.account, &self.region) == (&other.account, &other.region)
+    }
+}
+
 /// A member of the epoch's cluster as the record knows it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recorded {

@@ -46,6 +46,11 @@ pub(super) fn succeed(
     if let Some((machine, since)) = ended(world, node, before) {
         return Some((format!("the cloud says that machine {machine}, which had the disk of {node}, is gone"), since));
     }
+    // A VPC in another account or region can have the same private addresses.
+    let launches = before.and_then(|before| before.launch.as_ref()).zip(world.me.launch.as_ref());
+    if launches.is_some_and(|(recorded, own)| !recorded.shares_region(own)) {
+        return None;
+    }
     if stands_here(world, peer_url, before) && world.node().is_some_and(|me| me != node) {
         let proof = format!("this disk stands at {peer_url} now, in the place of {node}");
         return Some((proof, world.listening_since));

@@ -109,14 +109,16 @@ fn bootstrap_waits_briefly_for_an_uncovered_zone() {
 }
 
 #[test]
-fn a_terminating_voter_keeps_quorum_only_if_a_spare_can_take_over() {
+fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
     let live = live();
     let mut world = leader(&live);
     world.terminating = Some(Seen { value: MINUTE, at: ago(5) });
     assert_eq!(lifecycle::delay(&world), Some(Delay::FirstSnapshot));
     see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
     meet(&mut world, 2, Word { departure: Departure::Stopping, ..member_word(&live, 2) }, MINUTE);
-    assert_eq!(lifecycle::delay(&world), None, "scaling in never waits for a successor");
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 stays and needs a quorum");
+    meet(&mut world, 3, Word { departure: Departure::Queued, ..member_word(&live, 3) }, MINUTE);
+    assert_eq!(lifecycle::delay(&world), None, "scaling to zero waits for nobody");
     meet(&mut world, 4, word(4, node(4)), MINUTE);
     assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
     let overdue = World { terminating: Some(Seen { value: MINUTE, at: ago(60) }), ..world.clone() };
@@ -133,11 +135,31 @@ fn a_spare_is_ready_only_while_all_voters_are_healthy() {
     let mut world = worlds::quiet(3, true);
     (world.identity.as_mut().unwrap().node, world.recall.lineage) = (node(9), Some(live.clone()));
     see_store(&mut world, Some(&live), vec![]);
-    for (n, before) in [(1, Readiness::Searching), (2, Readiness::Starting), (3, Readiness::Starting)] {
-        assert_eq!(lifecycle::readiness(&world), before);
+    for n in 1..=3 {
+        assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
         meet(&mut world, n, member_word(&live, n), MINUTE);
     }
     assert_eq!(lifecycle::readiness(&world), Readiness::Ready);
     meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
     assert_eq!(lifecycle::readiness(&world), Readiness::Starting);
+}
+
+#[test]
+fn the_launch_hook_times_out_if_running_members_are_unreachable() {
+    for (state, readiness) in [(None, Readiness::Starting), (Some(InstanceState::Running), Readiness::Searching)] {
+        let mut world = asker(launch("a", "r", 0));
+        poll(&mut world, 1, true, state.as_ref());
+        world.now = worlds::NOW;
+        see_store(&mut world, Some(&live()), vec![]);
+        assert_eq!(lifecycle::readiness(&world), readiness);
+    }
+}
+
+#[test]
+fn the_same_address_in_another_region_is_no_successor() {
+    for (region, is_gone) in [("r", true), ("s", false)] {
+        let mut world = asker(launch("a", region, 0));
+        world.me.peer_url = worlds::url(3);
+        assert_eq!(poll(&mut world, 1, true, None), is_gone);
+    }
 }

@@ -22,7 +22,7 @@ pub enum Discovery {
 /// Which lifecycle hooks e2d completes. Other hooks belong to other software.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Hooks {
-    /// Those whose name contains `e2d`.
+    /// Those whose name contains `e2d-launch` or `e2d-terminate`.
     #[default]
     Auto,
     /// None.
@@ -36,7 +36,7 @@ impl Hooks {
     #[must_use]
     pub fn includes(&self, name: &str) -> bool {
         match self {
-            Self::Auto => name.to_ascii_lowercase().contains("e2d"),
+            Self::Auto => ["e2d-launch", "e2d-terminate"].iter().any(|ours| name.contains(ours)),
             Self::None => false,
             Self::Named(names) => names.iter().any(|named| named == name),
         }
@@ -141,7 +141,7 @@ mod tests {
     #[test]
     fn hooks_of_other_software_are_left_alone() {
         let included = |text, name| hooks(text).unwrap().includes(name);
-        assert!(included("auto", "Stack-E2dLaunch-1A") && !included("auto", "drain-pods"));
+        assert!(included("auto", "prod-e2d-launch") && !included("auto", "e2d-prod-DrainPods"));
         assert!(included("a,b", "b") && !included("a,b", "e2d") && !included("none", "e2d"));
     }
 }

@@ -24,7 +24,7 @@ use e2d_etcd::client::{CallError, Client, Place};
 use e2d_etcd::datadir::quarantine;
 use e2d_etcd::socket;
 use e2d_etcd::version::EtcdVersion;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{Semaphore, mpsc};
@@ -59,8 +59,6 @@ pub(super) struct Hands {
     reading: tokio::sync::Mutex<()>,
     /// How much of an archive has come, for the restore under way.
     fetched_bytes: AtomicU64,
-    /// Whether the flush after the last stop of etcd failed.
-    unflushed: AtomicBool,
     /// Keeps the listing cursors between prunes.
     pruner: tokio::sync::Mutex<Pruner>,
 }
@@ -81,7 +79,6 @@ impl Hands {
             following: Semaphore::new(1),
             reading: tokio::sync::Mutex::new(()),
             fetched_bytes: AtomicU64::new(0),
-            unflushed: AtomicBool::new(false),
             pruner: tokio::sync::Mutex::default(),
         });
         match child::find(&hands.setting.data_dir)? {

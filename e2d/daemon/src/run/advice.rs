@@ -55,7 +55,7 @@ fn cure(world: &World, reason: &Reason) -> Vec<String> {
             let accept = left.map(|(_, revision)| {
                 format!("to accept the loss: `e2d restore --revision {revision} --cluster --yes`")
             });
-            let repair = "if you have a sound copy of the snapshot, such as an earlier S3 version, put it back and verify it with `e2d snapshot verify`";
+            let repair = "if you have an intact copy of the snapshot, such as an earlier S3 version, put it back and verify it with `e2d snapshot verify`";
             one(repair).into_iter().chain(accept).collect()
         }
         Reason::ArchiveClosed(_) => one(

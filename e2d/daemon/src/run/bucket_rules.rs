@@ -1,4 +1,4 @@
-//! Checks the bucket's lifecycle rules at start, periodically and before a pause (S14).
+//! Checks the bucket's lifecycle rules at start, periodically, and before a pause or termination (S14).
 //!
 //! A paused cluster writes nothing, so an expiry rule would delete all of it, and new nodes would bootstrap an empty one.
 
@@ -35,7 +35,7 @@ pub(super) async fn veto_pause(setting: &Setting) -> Option<String> {
 }
 
 /// Updates the conditions, and returns whether the rules are known to be safe.
-async fn check(setting: &Setting) -> bool {
+pub(super) async fn check(setting: &Setting) -> bool {
     let Some(store) = &setting.store else { return true };
     let report = tokio::time::timeout(CHECK_WITHIN, store.lifecycle_rules(setting.config.snapshots.lifecycle)).await;
     let Ok(report) = report else {

@@ -94,7 +94,10 @@ fn instance_waits(world: &World) -> Vec<String> {
         return vec!["termination: this instance is being terminated".to_owned()];
     }
     let own = lifecycle::delay(world).map(|delay| format!("termination: {delay}"));
-    cloud::explain(world).into_iter().map(|line| format!("ec2: {line}")).chain(own).collect()
+    let unhealthy = lifecycle::unhealthy_instances(world).into_iter().map(|id| {
+        format!("etcd on instance {id} is not serving, which holds up launch hooks. Fix it, or terminate the instance")
+    });
+    cloud::explain(world).into_iter().chain(unhealthy).map(|line| format!("ec2: {line}")).chain(own).collect()
 }
 
 /// A server's certificate serves its clients too: it is issued for both.

@@ -57,6 +57,8 @@ pub(super) struct Setting {
     pub(super) degraded: Degraded,
     /// Gossip addresses from peer discovery.
     pub(super) discovered: watch::Sender<BTreeSet<SocketAddr>>,
+    /// Gossip addresses of the members in the lineage object, for when discovery is down.
+    pub(super) recorded: watch::Sender<BTreeSet<SocketAddr>>,
     keyring: RwLock<Keyring>,
     former: RwLock<Option<String>>,
     epoch: Instant,
@@ -109,6 +111,7 @@ impl Setting {
             former: RwLock::new(None),
             degraded: Degraded::default(),
             discovered: watch::Sender::default(),
+            recorded: watch::Sender::default(),
             epoch: Instant::now(),
             _lock: lock,
         })

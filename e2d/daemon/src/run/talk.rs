@@ -97,6 +97,11 @@ impl Talk {
         if let Some(lineage) = world.lineage() {
             if voice.copy.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
                 voice.copy = Some((lineage.nonce, lineage.encode("").into()));
+                if world.policy.discovers {
+                    self.setting
+                        .recorded
+                        .send_replace(member_addresses(lineage, self.setting.config.network.gossip().port()));
+                }
             }
             items.extend(voice.copy.iter().map(|(_, copy)| (COPY, copy.clone())));
         }
@@ -141,6 +146,12 @@ impl Talk {
         let (Some(voice), Ok(body)) = (&self.voice, serde_json::to_vec(testimony)) else { return };
         voice.gossip.answer(incoming, body.into()).await;
     }
+}
+
+fn member_addresses(lineage: &Lineage, gossip_port: u16) -> BTreeSet<SocketAddr> {
+    let peers =
+        lineage.members.iter().filter_map(|member| member.peer_url.split_once("://")?.1.parse::<SocketAddr>().ok());
+    peers.map(|peer| SocketAddr::new(peer.ip(), gossip_port)).collect()
 }
 
 /// Where those may be who know this disk: its fellow members, at their last addresses, and whoever is
@@ -254,6 +265,7 @@ async fn seek(setting: Arc<Setting>, gossip: Gossip, known: BTreeSet<SocketAddr>
     let mut names: BTreeMap<String, BTreeSet<SocketAddr>> = BTreeMap::new();
     let mut view = gossip.view();
     let mut discovered = setting.discovered.subscribe();
+    let mut recorded = setting.recorded.subscribe();
     let all = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
         let given = setting.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
@@ -262,6 +274,7 @@ async fn seek(setting: Arc<Setting>, gossip: Gossip, known: BTreeSet<SocketAddr>
         let mut seeds: BTreeSet<SocketAddr> =
             known.iter().copied().chain(given).chain(names.values().flatten().copied()).collect();
         seeds.extend(setting.discovered.borrow().iter());
+        seeds.extend(setting.recorded.borrow().iter());
         seeds.into_iter().filter(|seed| *seed != setting.config.network.gossip()).collect()
     };
     loop {
@@ -281,6 +294,7 @@ async fn seek(setting: Arc<Setting>, gossip: Gossip, known: BTreeSet<SocketAddr>
         tokio::select! {
             () = tokio::time::sleep(RESOLVE_EVERY) => {}
             _ = discovered.changed() => {}
+            _ = recorded.changed() => {}
             gone = async { while view.changed().await.is_ok() {} } => return gone,
         }
     }

@@ -81,7 +81,7 @@ table! {
     LIFECYCLE_HOOKS: Hooks = Decl::new(Section::Cluster, "lifecycle-hooks", "NAME,...", "Auto Scaling lifecycle hooks that e2d completes")
         .default("auto")
         .detail(
-            "`auto` selects the hooks whose name contains `e2d`. A launch hook is completed once the node is a voter or a spare of a \
+            "`auto` selects the hooks whose name contains `e2d-launch` or `e2d-terminate`. A launch hook is completed once the node is a voter or a spare of a \
              healthy cluster; a termination hook once etcd has stopped and the last delta is stored. Applies only with `peer-discovery`.",
         )
         .allowed("auto, none, or hook names separated by commas", "etcd-launch,etcd-terminate")
@@ -111,7 +111,7 @@ table! {
         .old_default("5m")
         .detail(
             "Silent both in gossip and in etcd. It does not apply where there is better proof of death, such as a new node \
-             on the dead one's address, or the word of the cloud (`peer-discovery`, `cloud-program`).",
+             on the dead one's address, or a terminated instance (`peer-discovery`, `cloud-program`).",
         )
         .allowed("a duration from 1s to 365d", "5m")
         .read_by(seconds);
@@ -125,9 +125,9 @@ table! {
     )
         .found("`auto` with `peer-discovery` and a backup store, else `ask`")
         .detail(
-            "With `ask`, the survivors' data stays untouched, and `e2d status` says what can be done. With `auto`, the cluster goes on from \
-             the newest data that is left as soon as every other member is proved gone, by its successor on the same address, \
-             by its own word or by the cloud's (`peer-discovery`, `cloud-program`). Never on silence. It needs a store.",
+            "With `ask`, the survivors' data stays untouched, and `e2d status` says what can be done. With `auto`, the cluster recovers \
+             from the latest surviving data once every other member is proved gone: replaced at the same address, reset by its own \
+             node, or terminated (`peer-discovery`, `cloud-program`). Being unreachable is never proof. It needs a backup store.",
         )
         .allowed("ask or auto", "auto")
         .read_by(auto);

@@ -29,7 +29,7 @@ impl Hands {
     /// Stores what etcd, which has ended, holds beyond the record.
     ///
     /// Returns `false` if changes may be missing from the store and a later call could still store them.
-    pub(super) async fn store_rest(&self, world: &World) -> bool {
+    pub(in crate::run) async fn store_rest(&self, world: &World) -> bool {
         let Some(recording) = changes::rest(world) else { return true };
         let Some(store) = self.setting.store.clone() else { return true };
         let flush = Flush {

@@ -11,7 +11,6 @@ use e2d_core::time::Moment;
 use e2d_etcd::child;
 use e2d_etcd::client::{AlarmKind, CallError};
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 /// How long etcd may take to stop in order.
@@ -72,14 +71,9 @@ impl Hands {
         }
         // Before a sealed disk is kept as a whole, it may be gone.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            self.unflushed.store(!self.store_rest(world).await, Ordering::Relaxed);
+            self.store_rest(world).await;
         }
         Outcome::Done
-    }
-
-    /// Retries the final flush if it failed. Returns whether nothing is left to store.
-    pub(in crate::run) async fn retry_flush(&self, world: &World) -> bool {
-        !self.unflushed.load(Ordering::Relaxed) || self.store_rest(world).await
     }
 
     /// Hands leadership over to a voter.

@@ -14,8 +14,8 @@ use tokio::time::Instant;
 const POLL_EVERY: Duration = Duration::from_secs(1);
 /// A third of the shortest timeout that a hook can have.
 const HEARTBEAT_EVERY: Duration = Duration::from_secs(10);
-/// How long a member may wait for its turn while a hook holds the instance.
-const HOOK_GRACE: Duration = Duration::from_mins(10);
+/// How long a member may wait for its turn under a hook. Up to four others go first, at up to 5 minutes each.
+const HOOK_GRACE: Duration = Duration::from_mins(30);
 /// Half of the two minutes of a spot interruption notice.
 const SPOT_GRACE: Duration = Duration::from_mins(1);
 /// How long Auto Scaling may take to list a new instance.

@@ -1,9 +1,12 @@
 //! From a termination notice to the completed lifecycle hook.
 
 use super::{Ending, Mind, TICK_AT_REST};
+use crate::run::bucket_rules;
 use crate::run::fact::{Fact, Lifecycle};
 use e2d_core::lifecycle::{self, Delay};
-use e2d_core::observe::Seen;
+use e2d_core::memory::Phase;
+use e2d_core::observe::{ExitCause, Process, Seen};
+use e2d_core::plan::changes;
 use e2d_core::report::Report;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -44,6 +47,26 @@ impl Mind {
         }
     }
 
+    /// Stores whatever the stop of etcd did not, also if etcd was down already. Returns `false` if a retry could help.
+    async fn flush(&self) -> bool {
+        let world = &self.world;
+        if world.state.phase != Phase::Member || !world.policy.has_store || !world.policy.records_changes {
+            return true;
+        }
+        if matches!(world.etcd.process, Process::Exited { cause: ExitCause::Corrupt(_) | ExitCause::Crashed(_), .. }) {
+            tracing::warn!("skipping the final delta: etcd crashed, so its database may be damaged");
+            return true;
+        }
+        if changes::rest(world).is_some() {
+            return self.hands.store_rest(world).await;
+        }
+        let is_reachable = world.store_view().is_some();
+        if is_reachable {
+            tracing::warn!("skipping the final delta: this epoch has no usable snapshot");
+        }
+        is_reachable
+    }
+
     /// Releases the hook once the last delta is stored, and idles until the instance shuts down.
     ///
     /// Exiting would let a service manager restart etcd, which would then accept writes that are never backed up.
@@ -57,7 +80,9 @@ impl Mind {
             self.prove_alive();
             self.publish(&Report { lines: vec![] });
             if *self.looks.lifecycle.borrow() != Lifecycle::Drained {
-                if self.hands.retry_flush(&self.world).await {
+                if self.flush().await {
+                    // Scaling to zero is a pause too.
+                    bucket_rules::check(&self.setting).await;
                     tracing::info!("drained; waiting for the instance to shut down");
                     self.looks.lifecycle.send_replace(Lifecycle::Drained);
                 } else if self.world.now.since(stopped_at) > FLUSH_WITHIN {
