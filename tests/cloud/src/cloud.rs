@@ -211,9 +211,9 @@ impl Cloud {
         wait_for(TIMEOUT, "the instance refresh", || {
             let response = self.call("autoscaling:DescribeInstanceRefreshes", &[(GROUP_NAME, group)])?;
             let status = response.text("DescribeInstanceRefreshesResult/InstanceRefreshes/member/Status");
-            let states: Vec<_> =
+            let progress: Vec<_> =
                 self.instances()?.into_iter().map(|instance| (instance.id, instance.lifecycle)).collect();
-            ensure!(status == "Successful", "{status}: {states:?}");
+            ensure!(status == "Successful", "{status}: {progress:?}");
             Ok(())
         })
     }

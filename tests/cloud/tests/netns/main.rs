@@ -1,0 +1,42 @@
+//! End-to-end tests of e2d in the test cloud. CI runs `smoke`; `cargo xtask test --all` runs the rest.
+
+mod bucket_lifecycle;
+mod corruption;
+mod discovery;
+mod emulator;
+mod permissions;
+mod predecessor;
+mod refresh;
+mod smoke;
+mod split_brain;
+mod termination;
+
+use anyhow::Result;
+use e2d_tests_cloud::{Cluster, GROUP, HookResult, Host, Image, Instance, InstanceState, TERMINATION_HOOK};
+use std::process::Output;
+
+/// An image that runs nothing.
+fn idle_image() -> Image {
+    Box::new(|host: &Host| {
+        let mut command = host.command("sleep");
+        command.arg("infinity");
+        Ok(command)
+    })
+}
+
+/// Standard output followed by standard error.
+fn text(output: &Output) -> String {
+    String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
+}
+
+fn scale_to_zero(cluster: &Cluster) -> Result<()> {
+    cluster.cloud.set_capacity(GROUP, 0)?;
+    cluster.cloud.wait_state(&cluster.cloud.instances()?, InstanceState::Terminated)
+}
+
+fn wait_terminated_by_hook(cluster: &Cluster, instances: &[Instance]) -> Result<()> {
+    let completed = (TERMINATION_HOOK.to_owned(), HookResult::Continue);
+    cluster.cloud.wait_until(instances, "termination after the hook", |instance| {
+        instance.state == InstanceState::Terminated && instance.hook_results.contains(&completed)
+    })
+}
