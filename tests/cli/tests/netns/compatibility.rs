@@ -9,6 +9,7 @@ use std::process::Command;
 
 const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/data/release-2bf9cee/node.tar.zst");
 const COMMANDS: &str = include_str!("data/release-2bf9cee/commands.txt");
+/// The member has a loopback address, so only its own machine can prove that its disk is gone.
 const MACHINE_ID: &str = "0123456789abcdef0123456789abcdef";
 const CLUSTER_ID: u64 = 0x976d_3ce4_7114_8283;
 
@@ -20,11 +21,11 @@ fn unpack(test: &str) -> Result<Machine> {
 }
 
 /// Runs a node on the fixture, checks its keys and that it can write and back up, and returns etcd's cluster ID.
-fn serve_expected_keys(machine: &Machine, machine_id: &str) -> Result<u64> {
+fn serve_expected_keys(machine: &Machine) -> Result<u64> {
     let directory = machine.folder();
     // An overlay in the node's own mount namespace, because a container may have no /etc/machine-id to mount over.
     let setup =
-        format!("mkdir etc; echo {machine_id} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
+        format!("mkdir etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
     let mut run = mounted(machine, &setup, &["run", "--log-format", "json"])?;
     run.arg("--data-dir").arg(&machine.data).arg("--etcd-bin-dir").arg(&machine.etcd);
     run.arg(format!("--snapshot-url=file://{directory}/store/"))
@@ -48,7 +49,7 @@ fn serve_expected_keys(machine: &Machine, machine_id: &str) -> Result<u64> {
 #[test]
 fn starts_on_a_released_data_directory() -> Result<()> {
     let machine = unpack("released-data")?;
-    ensure!(serve_expected_keys(&machine, MACHINE_ID)? == CLUSTER_ID, "the node restored instead of using its data");
+    ensure!(serve_expected_keys(&machine)? == CLUSTER_ID, "the node restored instead of using its data");
     machine.passed(&gate())
 }
 
@@ -56,7 +57,7 @@ fn starts_on_a_released_data_directory() -> Result<()> {
 fn restores_from_a_released_backup_store() -> Result<()> {
     let machine = unpack("released-store")?;
     fs_err::remove_dir_all(&machine.data)?;
-    let cluster = serve_expected_keys(&machine, "fedcba9876543210fedcba9876543210")?;
+    let cluster = serve_expected_keys(&machine)?;
     ensure!(cluster != CLUSTER_ID, "the restored cluster reuses the old cluster ID");
     machine.passed(&gate())
 }
