@@ -84,6 +84,8 @@ pub(crate) fn assemble(workspace: &Workspace, binaries: &Utf8Path) -> Result<Vec
             "--output",
         ])
         .arg(&output);
+        // Development binaries are large, and their packages are only for tests.
+        deb.args(binaries.ends_with("debug").then_some("--fast"));
         let path = read(deb.env("CARGO_TARGET_DIR", staging).current_dir(&workspace.root))?;
         names.push(Utf8Path::new(path.trim()).file_name().context("cargo-deb printed no path")?.to_owned());
     }

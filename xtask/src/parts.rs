@@ -2,7 +2,7 @@
 //!
 //! A part is installed once for all checkouts and found again by looking, never by a memory of having
 //! installed it. Nothing is fetched but by package managers: Debian's packages, Go's modules, Rust's
-//! crates, PyPI, conda-forge; each from a version pinned in this repository where the version matters. No service is
+//! crates, pip, conda-forge; each from a version pinned in this repository where the version matters. No service is
 //! started, and etcd never becomes a program of this machine: it stays in the cache folder.
 
 mod conda;
