@@ -1,7 +1,6 @@
 //! Finds the server and the credentials, as AWS's own tools do.
 
 use crate::Login;
-use crate::http::{self, variable};
 use aws_config::SdkConfig;
 use aws_config::environment::EnvironmentVariableRegionProvider;
 use aws_config::imds::region::ImdsRegionProvider;
@@ -13,6 +12,7 @@ use aws_config::timeout::TimeoutConfig;
 use aws_config::web_identity_token::{StaticConfiguration, WebIdentityTokenCredentialsProvider};
 use aws_config::{BehaviorVersion, Region};
 use aws_sdk_s3::config::{Credentials, SharedHttpClient};
+use e2d_aws_http::{self as http, variable};
 use secrecy::ExposeSecret as _;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};

@@ -4,7 +4,6 @@
 //! [`S3Store`] keeps the promises of [`e2d_backup::store`] on a bucket, and [`KmsKey`] is a master key of archives.
 
 mod connect;
-mod http;
 mod kms;
 mod login;
 mod retry;

@@ -1,7 +1,7 @@
 //! Who may depend on whom.
 //!
 //! `core` ← its siblings ← the binaries ← the tests. Siblings do not see each other, but for what asks AWS: `e2d/aws` implements `backup`'s
-//! store port, and `control-plane/aws` the vault of `pki`. Nothing that ships depends on a test package; its own tests may use
+//! store port, and `control-plane/aws` the vault of `pki`; both use `e2d/aws-http`. Nothing that ships depends on a test package; its own tests may use
 //! the test kit. `xtask` stands apart: it sees nobody, and nobody sees it.
 
 use super::Finding;
@@ -25,6 +25,7 @@ fn layer(folder: &str) -> Option<Layer> {
         | "e2d/etcd"
         | "e2d/backup"
         | "e2d/aws"
+        | "e2d/aws-http"
         | "e2d/ec2"
         | "e2d/terminal"
         | "pki"
@@ -44,7 +45,10 @@ fn judge(from: &str, to: &str, dev: bool) -> Result<(), String> {
         (_, Layer::Xtask) | (Layer::Xtask, _) => false,
         (Layer::Test, _) | (Layer::Sibling | Layer::Binary, Layer::Core) | (Layer::Binary, Layer::Sibling) => true,
         (Layer::Sibling, Layer::Sibling) => {
-            matches!((from, to), ("e2d/aws", "e2d/backup") | ("control-plane/aws", "pki"))
+            matches!(
+                (from, to),
+                ("e2d/aws", "e2d/backup" | "e2d/aws-http") | ("control-plane/aws", "pki" | "e2d/aws-http")
+            )
         }
         (_, Layer::Test) => dev && to == "tests/testkit",
         (Layer::Core, _) | (_, Layer::Binary) => false,

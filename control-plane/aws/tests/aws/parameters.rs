@@ -63,5 +63,5 @@ async fn parameters_in_moto_keep_their_promises() -> Result<()> {
 
 /// The emulator speaks no TLS.
 fn plain() -> SharedHttpClient {
-    aws_smithy_http_client::Builder::new().build_http()
+    e2d_aws_http::direct()
 }

@@ -15,7 +15,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 pub(crate) fn client(endpoint: &str) -> Client {
     let who = Credentials::new(S3Server::KEY, S3Server::SECRET, None, None, "test");
-    let http = aws_smithy_http_client::Builder::new().build_http();
+    let http = e2d_aws_http::direct();
     let config = Builder::new().behavior_version(BehaviorVersion::latest()).region(Region::new("us-east-1"));
     let config = config.http_client(http);
     Client::from_conf(config.credentials_provider(who).endpoint_url(endpoint).force_path_style(true).build())

@@ -1,25 +1,27 @@
 //! HTTP clients for the AWS SDK, on rustls with aws-lc-rs.
 //!
-//! `control-plane-aws` compiles this file too, so that both binaries treat proxies alike.
+//! Both binaries use these, so that they treat proxies alike.
 
-use crate::SharedHttpClient;
 use aws_smithy_http_client::proxy::ProxyConfig;
 use aws_smithy_http_client::tls::Provider;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
 use aws_smithy_http_client::{Builder, Connector};
+use aws_smithy_runtime_api::client::http::SharedHttpClient;
 
 /// Variables that can move a credential endpoint from its plain HTTP default to HTTPS.
 const CREDENTIAL_ENDPOINTS: [&str; 2] = ["AWS_EC2_METADATA_SERVICE_ENDPOINT", "AWS_CONTAINER_CREDENTIALS_FULL_URI"];
 
 /// Returns a client that never uses a proxy.
-pub(crate) fn direct() -> SharedHttpClient {
+#[must_use]
+pub fn direct() -> SharedHttpClient {
     Builder::new().tls_provider(Provider::Rustls(CryptoMode::AwsLc)).build_https()
 }
 
 /// Returns a client that honours `HTTPS_PROXY` and `NO_PROXY`.
 ///
 /// Plain HTTP is never proxied, which keeps IMDS and container credentials away from the proxy.
-pub(crate) fn proxied() -> SharedHttpClient {
+#[must_use]
+pub fn proxied() -> SharedHttpClient {
     let Some(proxy) = proxy() else { return direct() };
     Builder::new().build_with_connector_fn(move |settings, components| {
         let mut connector = Connector::builder().proxy_config(proxy.clone());
@@ -59,6 +61,7 @@ fn host(url: &str) -> Option<&str> {
 }
 
 /// Reads an environment variable. An empty one counts as unset.
-pub(crate) fn variable(name: &str) -> Option<String> {
+#[must_use]
+pub fn variable(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
