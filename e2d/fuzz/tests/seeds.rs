@@ -122,6 +122,8 @@ fn seeds_are_what_the_writers_write() {
         ("packet/greeting", greeting()),
     ];
     let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
+    let released = std::fs::read(corpora.join("word/member-0.1.0")).unwrap();
+    assert_eq!(Word::decode(&released), Ok(word(place)), "nodes of 0.1.0 are still understood");
     for (name, bytes) in seeds {
         if std::env::var_os("E2D_FUZZ_SEEDS").is_some() {
             std::fs::write(corpora.join(name), &bytes).unwrap();

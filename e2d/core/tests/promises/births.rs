@@ -598,7 +598,7 @@ fn who_cannot_found_is_left_out_of_the_next_claim() {
     world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().failed = Some(stuck.claim.nonce);
     assert_eq!(chosen(&world), [node(1), node(2)]);
     world.peers.get_mut(&node(2)).unwrap().word.as_mut().unwrap().failed = Some(stuck.claim.nonce);
-    assert_eq!(chosen(&world), [node(1), node(2), node(3)], "two of three are too few: all try again");
+    assert_eq!(claim(&world), None, "too few are left, so all retry without using up another epoch");
     world.peers.values_mut().for_each(|peer| peer.word.as_mut().unwrap().failed = Some(Nonce(7)));
     assert_eq!(chosen(&world), [node(1), node(2), node(3)], "they failed another claim");
 }

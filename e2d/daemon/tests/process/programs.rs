@@ -170,7 +170,8 @@ fn an_etcd_that_ends_at_once_is_tried_again() -> Result<()> {
     let log = cluster.log(0)?;
     let ends = ["pid", "cause"].map(|by| log.matches(&format!("\"etcd ended\",\"{by}\"")).count());
     ensure!(ends[0] >= 5 && ends[0] == ends[1], "each end counts once: {ends:?}");
-    cluster.passed(&calm())
+    ensure!(log.contains("EtcdCrashLoop"), "{log}");
+    cluster.passed(&calm().allow("degraded", "etcd is crash-looping"))
 }
 
 /// systemd is told when the node serves, and from then on that e2d still thinks.
