@@ -167,6 +167,8 @@ pub enum StopReason {
     Sealing(Epoch),
     /// It makes no progress, while the other voters are healthy.
     Hung,
+    /// It is a new learner that serves sooner after a restart.
+    Republish,
 }
 
 /// Why e2d ends with exit code 78.
@@ -412,6 +414,9 @@ impl fmt::Display for StopReason {
             Self::Shutdown => f.write_str("this process was told to stop"),
             Self::Differs => {
                 f.write_str("it leads, and a majority of the others agrees on something else than it holds")
+            }
+            Self::Republish => {
+                f.write_str("the learner missed its publish acknowledgement; a restart is quicker than etcd's retry")
             }
             Self::Hung => f.write_str("etcd is hung, and all other voters are healthy"),
             Self::Sealing(epoch) => write!(f, "epoch {epoch} is to end, by order"),

@@ -31,6 +31,7 @@ pub mod learner;
 pub mod prune;
 pub mod record;
 pub mod recover;
+pub mod republish;
 pub mod restart;
 pub mod restore;
 pub mod resync;

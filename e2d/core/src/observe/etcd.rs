@@ -165,4 +165,6 @@ pub struct Etcd {
     pub marked: Option<bool>,
     /// How long it has made no progress, not counting waits for the disk, the CPU or its peers.
     pub stalled: Duration,
+    /// Since when it has been a learner that has data but answers only through its metrics.
+    pub unpublished: Option<Seen<Moment>>,
 }

@@ -4,7 +4,7 @@
 //! and starts unless somebody knows better (S11, S16).
 
 use super::disk::abandon;
-use super::{Verdict, clone, resync};
+use super::{Verdict, clone, republish, resync};
 use crate::action::{Action, Cluster, Launch, Refusal};
 use crate::id::NodeId;
 use crate::interview::{self, Finding, Interview};
@@ -27,7 +27,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
     if world.runs().is_some() {
-        return resync::while_running(world).unwrap_or_else(|| settled(world));
+        return republish::consider(world).or_else(|| resync::while_running(world)).unwrap_or_else(|| settled(world));
     }
     let data = match &world.data {
         Some(DataDir::Member(data)) => data,

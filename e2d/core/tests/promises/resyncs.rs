@@ -1,11 +1,11 @@
 //! S4, S6, S12: a crash-looping member is resynced once, and only beside healthy voters.
 
-use crate::worlds::{NOW, follower, lineage, node};
+use crate::worlds::{NOW, ago, follower, lineage, node};
 use e2d_core::action::{Action, StopReason};
 use e2d_core::interview::Testimony;
 use e2d_core::lineage::{ClaimKind, LineageState};
 use e2d_core::memory::Phase;
-use e2d_core::observe::{ExitCause, Hold, Process, World};
+use e2d_core::observe::{DataDir, ExitCause, Gate, Hold, Process, Seen, World};
 use e2d_core::plan::plan;
 use std::time::Duration;
 
@@ -68,4 +68,18 @@ fn a_hung_etcd_is_restarted_with_a_growing_timeout() {
         world.hung();
     }
     assert!(world.crashes.is_looping());
+}
+
+#[test]
+fn an_unpublished_learner_is_restarted_once_and_never_as_a_voter() {
+    let mut world = after_exits(0, ExitCause::Crashed);
+    let status = world.etcd.status;
+    (world.state.phase, world.data) = (Phase::Joining, Some(DataDir::Empty));
+    world.started(Process::Running { gate: Gate::Open, since: ago(2) });
+    world.etcd.unpublished = Some(Seen { value: ago(1), at: NOW });
+    let is_restarted = |world: &World| plan(world).node == Some(Action::Stop { why: StopReason::Republish });
+    assert!(is_restarted(&world));
+    assert!(!is_restarted(&World { launched: None, ..world.clone() }), "its second start");
+    world.etcd.status = status;
+    assert!(!is_restarted(&world), "it has reported progress, so it may have been promoted");
 }

@@ -176,6 +176,8 @@ pub(super) struct EtcdLook {
     pub(super) at: Moment,
     /// Its status, if it answered.
     pub(super) status: Option<Status>,
+    /// Whether that status came from the metrics of a learner that serves no clients yet.
+    pub(super) unpublished: bool,
     /// Whether it answered that it does not know who asks.
     pub(super) locked: bool,
     /// Whether it has raised its alarm over members that differ, if it answered.

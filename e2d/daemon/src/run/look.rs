@@ -427,6 +427,7 @@ fn translate(seen: &Observation) -> EtcdLook {
     let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
     let members = seen.members.as_ref().and_then(|members| members.as_ref().ok());
     EtcdLook {
+        unpublished: status.is_none() && metrics.and_then(unpublished).is_some(),
         status: status.or_else(|| metrics.and_then(unpublished)),
         locked,
         differs,

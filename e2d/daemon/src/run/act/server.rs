@@ -63,7 +63,7 @@ impl Hands {
         }
         // It was told that nothing is to be recorded any more.
         let _closed = tokio::time::timeout(CLOSED_WITHIN, self.following.acquire()).await;
-        if *why == StopReason::Reopen && !still_leads {
+        if matches!(why, StopReason::Reopen | StopReason::Republish) && !still_leads {
             // No client was served here, and what it agreed to is on the disk. Where all stop at once, etcd would look for an heir for 7 s.
             child.kill().await;
         } else {

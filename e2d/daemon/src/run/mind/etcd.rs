@@ -4,6 +4,7 @@ use super::Mind;
 use crate::run::fact::EtcdLook;
 use e2d_core::action::Kind;
 use e2d_core::observe::{ExitCause, Gate, Process, Seen};
+use e2d_core::plan::republish;
 
 impl Mind {
     /// It was started. Only now is it told when it ends, however soon that is.
@@ -32,8 +33,11 @@ impl Mind {
             return;
         }
         let claim = self.world.state.place.map(|place| place.claim.to_string());
+        let withheld = look.unpublished && republish::applies(&self.world);
         let etcd = &mut self.world.etcd;
-        if let Some(value) = look.status {
+        let has_data = withheld && look.status.is_some_and(|status| status.index > 0);
+        etcd.unpublished = has_data.then(|| Seen { value: etcd.unpublished.map_or(at, |seen| seen.value), at });
+        if let Some(value) = look.status.filter(|_| !withheld) {
             let before = etcd.status.replace(Seen { value, at });
             if before.is_none_or(|before| before.value.revision != value.revision) {
                 etcd.written_at = Some(at);
