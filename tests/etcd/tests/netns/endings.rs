@@ -86,6 +86,8 @@ fn a_lost_majority_is_recovered_by_order() -> Result<()> {
     let mut cluster = Setup::new("recovered", 3).archives_every("1h").build()?;
     lose_two(&mut cluster)?;
     cluster.tells("`e2d recover` shows what is left")?;
+    // The new nodes give this advice before the survivor, where the commands are typed, has noticed the loss.
+    cluster.waits(1, "it has no quorum")?;
     ensure!(cluster.write().is_err(), "one of three serves");
     let mut said = String::new();
     for block in blocks(LOST) {
