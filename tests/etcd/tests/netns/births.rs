@@ -194,5 +194,5 @@ fn all_disks_lost_and_the_store_away() -> Result<()> {
     cluster.lost_nothing("that was archived")?;
     let (after, _) = cluster.header()?;
     ensure!(after != id, "a restored cluster has an id of its own");
-    cluster.passed(&gate())
+    cluster.passed(&gate().allow("degraded", "every snapshot is damaged"))
 }

@@ -209,6 +209,7 @@ fn a_full_data_disk_heals_when_there_is_room() -> Result<()> {
     let on_it = "it lies on the full disk";
     let gate = gate()
         .allow("the decision log cannot be written", on_it)
+        .allow("degraded", "etcd crash-loops on the full disk")
         .allow("record of etcd's process not completed", "so does it, and the process is found without it");
     cluster.passed(&gate)
 }
