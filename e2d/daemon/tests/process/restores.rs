@@ -44,7 +44,8 @@ async fn a_restore_may_take_longer_than_a_minute() -> Result<()> {
     let begun = Instant::now();
     cluster.start(0)?;
     wait_for(ON_ITS_WAY + PATIENCE, "the restore to end", || -> Result<()> {
-        ensure!(cluster.status(0)?["serves"] == true, "{}", cluster.status(0)?);
+        let status = cluster.status(0)?;
+        ensure!(status["serves"] == true && status["etcd"] == "open", "{status}");
         Ok(())
     })?;
     ensure!(begun.elapsed() > ON_ITS_WAY, "it took {:?} alone", begun.elapsed());

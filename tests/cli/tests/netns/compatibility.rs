@@ -33,7 +33,7 @@ fn serve_expected_keys(machine: &Machine) -> Result<u64> {
     let node = machine.scratch.spawn("node", &mut run)?;
     wait_for(PATIENCE, "the node to serve", || -> Result<()> {
         let status = machine.status()?;
-        ensure!(status["serves"] == true, "{status}");
+        ensure!(status["serves"] == true && status["etcd"] == "open", "{status}");
         Ok(())
     })?;
 

@@ -112,7 +112,8 @@ impl Machine {
     pub(crate) fn serve(&self, more: &[&str]) -> Result<Process> {
         let node = self.run(more)?;
         wait_for(PATIENCE, "the node to serve", || -> Result<()> {
-            ensure!(self.status()?["serves"] == true, "{}", node.last_line());
+            let status = self.status()?;
+            ensure!(status["serves"] == true && status["etcd"] == "open", "{}", node.last_line());
             Ok(())
         })?;
         Ok(node)

@@ -160,7 +160,7 @@ fn a_full_store_is_said_and_ends_nothing() -> Result<()> {
 fn says_that_no_archive_is_taken(machine: &Machine) -> Result<()> {
     wait_for(PATIENCE, "the node to serve and to say that its archives fail", || -> Result<()> {
         let status = machine.status()?;
-        ensure!(status["serves"] == true, "{status:#}");
+        ensure!(status["serves"] == true && status["etcd"] == "open", "{status:#}");
         ensure!(status["failures"].to_string().to_lowercase().contains("archive"), "{status:#}");
         Ok(())
     })
