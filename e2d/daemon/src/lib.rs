@@ -15,4 +15,5 @@ pub mod metrics;
 mod old;
 mod restore;
 pub mod run;
+mod status;
 mod store;

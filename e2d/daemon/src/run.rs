@@ -4,28 +4,25 @@
 //! (`act`) carry out one act at a time on each of the plan's tracks, then report. What must not be
 //! forgotten is durable before the act that it justifies; after each act the world is observed anew.
 
-mod act;
-pub(crate) mod advice;
 mod agree;
+mod apply;
 mod bucket_rules;
 mod cloud;
-mod describe;
+pub(crate) mod context;
+mod delta_writer;
+pub(crate) mod describe;
 #[cfg(feature = "ec2")]
 mod ec2;
-mod fact;
-mod files;
+mod event;
+pub(crate) mod files;
+mod gossip;
 pub(crate) mod journal;
 pub(crate) mod keys;
-mod look;
-mod mind;
-mod mount;
-pub(crate) mod offline;
+pub(crate) mod mount;
+mod observe;
 mod pace;
-pub(crate) mod picture;
-mod record;
-mod setting;
+mod reconcile;
 mod signals;
-mod talk;
 
 pub(crate) use describe::chain;
 
@@ -34,10 +31,10 @@ use crate::admin::order::{Denial, Order};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::{Config, MetricsTransport, Network};
 use crate::http;
+use context::Context;
 use e2d_core::operator::Will;
-use fact::Fact;
-use mind::{Ending, Mind};
-use setting::Setting;
+use event::Event;
+use reconcile::{Ending, Reconciler};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
@@ -109,26 +106,26 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<After, Failu
     if let Some(told) = wait_for_disk(&config, &mut inbox).await {
         return Ok(told);
     }
-    let setting = Arc::new(Setting::prepare(config).await?);
-    let files = files::load(&setting.home).map_err(|error| {
+    let context = Arc::new(Context::prepare(config).await?);
+    let files = files::load(&context.home).map_err(|error| {
         let exit = if error.may_pass() { Exit::TryAgain } else { Exit::BadConfiguration };
         Failure::with_hint(exit, error, FILES_HINT)
     })?;
-    let hands = act::Hands::take_up(setting.clone(), facts.clone(), tasks.clone())
+    let hands = apply::Executor::take_up(context.clone(), facts.clone(), tasks.clone())
         .map_err(|error| Failure::advise(error, "see whether another e2d or etcd uses the data directory"))?;
     if hands.child().is_none() {
-        find_room(&setting.config.network).await?;
+        find_room(&context.config.network).await?;
     }
-    let looks = look::start(&setting, &hands, &facts, &tasks);
+    let looks = observe::start(&context, &hands, &facts, &tasks);
     let (picture, shown) = watch::channel(Arc::default());
     let (orders, ordered) = mpsc::channel(ORDERS);
-    tasks.spawn(forward(setting.clone(), ordered, facts.clone()));
-    tasks.spawn(bucket_rules::watch(setting.clone()));
+    tasks.spawn(forward(context.clone(), ordered, facts.clone()));
+    tasks.spawn(bucket_rules::watch(context.clone()));
     let desk = admin::Desk { picture: shown, orders };
-    let doors = open(&setting, desk).await?;
-    tasks.spawn(keys::follow(setting.clone(), facts.clone()));
-    let talk = talk::Talk::new(setting.clone(), facts.clone(), tasks.clone());
-    let mind = Mind::new(setting, files, hands, looks, talk, picture);
+    let doors = open(&context, desk).await?;
+    tasks.spawn(keys::follow(context.clone(), facts.clone()));
+    let talk = gossip::GossipHandle::new(context.clone(), facts.clone(), tasks.clone());
+    let mind = Reconciler::new(context, files, hands, looks, talk, picture);
     let ending = mind.live(inbox).await;
     doors.iter().for_each(JoinHandle::abort);
     tasks.close();
@@ -146,12 +143,12 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<After, Failu
 }
 
 /// Waits for the data disk, or until the process is told to end: nothing of ours can run without that disk.
-async fn wait_for_disk(config: &Config, inbox: &mut mpsc::Receiver<Fact>) -> Option<After> {
+async fn wait_for_disk(config: &Config, inbox: &mut mpsc::Receiver<Event>) -> Option<After> {
     let told = async {
         loop {
             match inbox.recv().await {
-                Some(Fact::Stop) | None => return After::End,
-                Some(Fact::Again) => return After::Again,
+                Some(Event::Stop) | None => return After::End,
+                Some(Event::Again) => return After::Again,
                 // Nothing was read yet that could be read again.
                 Some(_) => {}
             }
@@ -184,19 +181,19 @@ async fn find_room(network: &Network) -> Result<(), Failure> {
 }
 
 /// Serves everybody who may ask: the socket, metrics, and with keys the admin API.
-async fn open(setting: &Setting, desk: admin::Desk) -> Result<Vec<JoinHandle<()>>, Failure> {
-    let network = &setting.config.network;
+async fn open(context: &Context, desk: admin::Desk) -> Result<Vec<JoinHandle<()>>, Failure> {
+    let network = &context.config.network;
     let taken = |what: &'static str| move |error| Failure::with_hint(Exit::TryAgain, error, what);
     let unfit = |error: rustls::Error| Failure::with_hint(Exit::BadConfiguration, error, "see `e2d pki inspect`");
     let acceptor =
-        |http2: bool| setting.certificates.as_ref().map(|all| all.acceptor(http2)).transpose().map_err(unfit);
-    let socket = admin::serve(&setting.config.site.socket(), desk.clone())
+        |http2: bool| context.certificates.as_ref().map(|all| all.acceptor(http2)).transpose().map_err(unfit);
+    let socket = admin::serve(&context.config.site.socket(), desk.clone())
         .await
         .map_err(|error| Failure::with_hint(Exit::TryAgain, error, "is another e2d running on this data directory?"))?;
     let metrics =
         http::listen(network.metrics()).await.map_err(taken("name another --metrics-addr, or free this one"))?;
     let tls = acceptor(false)?.filter(|_| network.metrics_transport() == MetricsTransport::MutualTls);
-    let shown = http::Shown { picture: desk.picture.clone(), data_dir: setting.config.site.data_dir.clone() };
+    let shown = http::Shown { picture: desk.picture.clone(), data_dir: context.config.site.data_dir.clone() };
     let mut doors = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, shown))];
     if let Some(tls) = acceptor(true)? {
         let admin =
@@ -209,13 +206,13 @@ async fn open(setting: &Setting, desk: admin::Desk) -> Result<Vec<JoinHandle<()>
 const FILES_HINT: &str = "e2d's own files lie in e2d/ in the data directory; a newer e2d reads newer ones";
 
 /// Passes orders on to the mind.
-async fn forward(setting: Arc<Setting>, mut orders: mpsc::Receiver<admin::order::Request>, facts: mpsc::Sender<Fact>) {
+async fn forward(context: Arc<Context>, mut orders: mpsc::Receiver<admin::order::Request>, facts: mpsc::Sender<Event>) {
     while let Some(request) = orders.recv().await {
         if matches!(request.order, Order::End { will: Will::Pause, force: false, .. })
-            && let Some(why) = bucket_rules::veto_pause(&setting).await
+            && let Some(why) = bucket_rules::veto_pause(&context).await
         {
             let _ = request.answer.send(Err(Denial::Refused(why)));
-        } else if facts.send(Fact::Order(request)).await.is_err() {
+        } else if facts.send(Event::Order(request)).await.is_err() {
             return;
         }
     }

@@ -2,7 +2,7 @@
 //!
 //! A paused cluster writes nothing, so an expiry rule would delete all of it, and new nodes would bootstrap an empty one.
 
-use super::setting::Setting;
+use super::context::Context;
 use crate::degraded::Code;
 use e2d_backup::lineage;
 use std::sync::Arc;
@@ -12,8 +12,8 @@ const CHECK_EVERY: Duration = Duration::from_hours(1);
 const RECHECK_EVERY: Duration = Duration::from_mins(1);
 const CHECK_WITHIN: Duration = Duration::from_secs(30);
 
-pub(super) async fn watch(setting: Arc<Setting>) {
-    let Some(store) = &setting.store else { return };
+pub(super) async fn watch(context: Arc<Context>) {
+    let Some(store) = &context.store else { return };
     loop {
         // An unreachable store is reported as such, not as unreadable rules.
         let mut retry = Duration::from_secs(1);
@@ -21,34 +21,34 @@ pub(super) async fn watch(setting: Arc<Setting>) {
             tokio::time::sleep(retry).await;
             retry = RECHECK_EVERY.min(retry * 2);
         }
-        tokio::time::sleep(if check(&setting).await { CHECK_EVERY } else { RECHECK_EVERY }).await;
+        tokio::time::sleep(if check(&context).await { CHECK_EVERY } else { RECHECK_EVERY }).await;
     }
 }
 
 /// Returns why the cluster must not be paused, if it must not.
-pub(super) async fn veto_pause(setting: &Setting) -> Option<String> {
-    check(setting).await;
-    let dangers = setting.degraded.messages(Code::LifecycleRuleDangerous);
+pub(super) async fn veto_pause(context: &Context) -> Option<String> {
+    check(context).await;
+    let dangers = context.degraded.messages(Code::LifecycleRuleDangerous);
     (!dangers.is_empty()).then(|| {
         format!("the paused cluster could lose its backups: {}; to pause anyway, add --force", dangers.join("; "))
     })
 }
 
 /// Updates the conditions, and returns whether the rules are known to be safe.
-pub(super) async fn check(setting: &Setting) -> bool {
-    let Some(store) = &setting.store else { return true };
-    let report = tokio::time::timeout(CHECK_WITHIN, store.lifecycle_rules(setting.config.snapshots.lifecycle)).await;
+pub(super) async fn check(context: &Context) -> bool {
+    let Some(store) = &context.store else { return true };
+    let report = tokio::time::timeout(CHECK_WITHIN, store.lifecycle_rules(context.config.snapshots.lifecycle)).await;
     let Ok(report) = report else {
         let message = format!("reading the lifecycle rules of {} timed out", store.describe());
-        setting.degraded.set(Code::LifecycleRulesUnreadable, [message]);
+        context.degraded.set(Code::LifecycleRulesUnreadable, [message]);
         return false;
     };
     let is_safe = report.unreadable.is_none() && report.dangers.is_empty();
     // A danger stays known until the rules are read without it.
     if report.unreadable.is_none() || !report.dangers.is_empty() {
-        setting.degraded.set(Code::LifecycleRuleDangerous, report.dangers);
+        context.degraded.set(Code::LifecycleRuleDangerous, report.dangers);
     }
-    setting.degraded.set(Code::LifecycleRulesUnreadable, report.unreadable);
+    context.degraded.set(Code::LifecycleRulesUnreadable, report.unreadable);
     if let Some(error) = report.unwritable.filter(|_| is_safe) {
         tracing::info!(error, "e2d's cleanup rules are not installed in the bucket");
     }

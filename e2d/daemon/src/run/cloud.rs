@@ -4,7 +4,7 @@
 //! *Gone* is believed only if the same answer shows this machine running: in a wrong account or region every machine looks gone.
 //! Nothing waits for the program, so that it is in nobody's way when the cloud is down (S17).
 
-use super::fact::Fact;
+use super::event::Event;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::collections::BTreeSet;
 use std::io;
@@ -39,7 +39,7 @@ enum CloudError {
 /// Asks for this machine's name, and then about the machines that are `doubted`, for as long as they are.
 pub(super) async fn look(
     program: Utf8PathBuf,
-    facts: mpsc::Sender<Fact>,
+    facts: mpsc::Sender<Event>,
     mut doubted: watch::Receiver<BTreeSet<String>>,
 ) {
     let mut own = None;
@@ -53,8 +53,8 @@ pub(super) async fn look(
             }
         }
         let fact = match &own {
-            None => name(&program).await.map(|name| Fact::Machine(own.insert(name).clone())),
-            Some(own) => ended(&program, own, &names).await.map(Fact::Ended),
+            None => name(&program).await.map(|name| Event::Machine(own.insert(name).clone())),
+            Some(own) => ended(&program, own, &names).await.map(Event::Ended),
         };
         match fact {
             Ok(fact) => {

@@ -1,6 +1,6 @@
 //! From the words of one crate to those of another: only the binary introduces them to each other.
 
-use super::setting::Setting;
+use super::context::Context;
 use crate::config::{KeyPair, Security};
 use camino::Utf8Path;
 use e2d_backup::archive::{Archive, Manifest};
@@ -30,7 +30,7 @@ pub(crate) fn chain(error: &dyn Error) -> String {
 }
 
 /// What the store's failure means to the core.
-pub(super) fn trouble(error: &StoreError) -> Trouble {
+pub(crate) fn trouble(error: &StoreError) -> Trouble {
     let text = chain(error);
     match error {
         StoreError::Denied { .. } => Trouble::Denied(text),
@@ -40,7 +40,7 @@ pub(super) fn trouble(error: &StoreError) -> Trouble {
 }
 
 /// The archives as the core sees them.
-pub(super) fn archives(contents: &Contents) -> Vec<ArchiveSeen> {
+pub(crate) fn archives(contents: &Contents) -> Vec<ArchiveSeen> {
     let seen = |listed: &Listed| {
         let manifest = &listed.archive.manifest;
         ArchiveSeen {
@@ -61,7 +61,7 @@ pub(super) fn archives(contents: &Contents) -> Vec<ArchiveSeen> {
 }
 
 /// The newest of those archives that cannot be opened here.
-pub(super) fn closed(contents: &Contents) -> Vec<ClosedArchive> {
+pub(crate) fn closed(contents: &Contents) -> Vec<ClosedArchive> {
     let seen = |closed: &Unreadable| ClosedArchive {
         lineage: closed.lineage,
         epoch: closed.name.epoch,
@@ -74,7 +74,7 @@ pub(super) fn closed(contents: &Contents) -> Vec<ClosedArchive> {
 }
 
 /// Lists the damaged snapshots whose manifest is readable.
-pub(super) fn damaged(contents: &Contents) -> Vec<DamagedArchive> {
+pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedArchive> {
     let archives = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
     let convert = |Archive { id, manifest, .. }: &Archive| {
         let Manifest { lineage, epoch, revision, sealed, .. } = *manifest;
@@ -84,7 +84,7 @@ pub(super) fn damaged(contents: &Contents) -> Vec<DamagedArchive> {
 }
 
 /// What the data directory holds.
-pub(super) fn data(contents: Data, program: EtcdVersion) -> DataDir {
+pub(crate) fn data(contents: Data, program: EtcdVersion) -> DataDir {
     match contents {
         Data::Member(data) if data.is_newer_than(program) => {
             let (major, minor) = data.cluster_version.unwrap_or_default();
@@ -111,7 +111,7 @@ pub(super) fn data(contents: Data, program: EtcdVersion) -> DataDir {
 }
 
 /// Whose a data directory is, if not etcd's and ours.
-pub(super) fn stranger(contents: &Data) -> Option<String> {
+pub(crate) fn stranger(contents: &Data) -> Option<String> {
     match contents {
         Data::Foreign { names } => Some(format!("it holds {}, which is not etcd's", names.join(", "))),
         Data::OtherOwner { path, uid } => {
@@ -123,7 +123,7 @@ pub(super) fn stranger(contents: &Data) -> Option<String> {
 }
 
 /// Why etcd ended.
-pub(super) fn exit(exit: &Exit) -> ExitCause {
+pub(crate) fn exit(exit: &Exit) -> ExitCause {
     let said = exit.lines.last().cloned().unwrap_or_else(|| "it said nothing".to_owned());
     match exit.cause {
         Cause::Stopped => ExitCause::Stopped,
@@ -165,7 +165,7 @@ fn how(cause: Cause, exit: &Exit) -> String {
 }
 
 /// What etcd is started with.
-pub(super) fn launch(setting: &Setting, launch: &Launch) -> Result<launch::Launch, UrlError> {
+pub(crate) fn launch(context: &Context, launch: &Launch) -> Result<launch::Launch, UrlError> {
     let members = |list: &[(String, String)]| {
         list.iter()
             .map(|(name, peer)| Ok((name.clone(), vec![peer.parse::<Url>()?])))
@@ -180,33 +180,33 @@ pub(super) fn launch(setting: &Setting, launch: &Launch) -> Result<launch::Launc
         Cluster::Existing if launch.members.len() > 1 => Start::Join { members: members(&launch.members)? },
         Cluster::Existing => Start::Resume,
     };
-    configured(setting, launch.name.clone(), gate, launch.compares, start)
+    configured(context, launch.name.clone(), gate, launch.compares, start)
 }
 
 /// What the configuration makes of it. Every address of ours is known to that.
-pub(super) fn configured(
-    setting: &Setting,
+pub(crate) fn configured(
+    context: &Context,
     name: String,
     gate: launch::Gate,
     compares: bool,
     start: Start,
 ) -> Result<launch::Launch, UrlError> {
-    let network = &setting.config.network;
+    let network = &context.config.network;
     let tls = match network.security() {
         Security::Keys(keys) => Some((tls(&keys.server, &keys.ca_cert), tls(&keys.peer, &keys.ca_cert))),
         Security::Loopback | Security::Insecure => None,
     };
     let scheme = if tls.is_some() { "https" } else { "http" };
     let url = |address: &std::net::SocketAddr| format!("{scheme}://{address}").parse::<Url>();
-    let etcd = &setting.config.etcd;
+    let etcd = &context.config.etcd;
     Ok(launch::Launch {
         name,
-        data_dir: setting.data_dir.clone(),
+        data_dir: context.data_dir.clone(),
         wal_dir: None,
-        peer: Urls { listen: vec![url(&network.peer())?], advertise: vec![setting.me.peer_url.parse()?] },
+        peer: Urls { listen: vec![url(&network.peer())?], advertise: vec![context.me.peer_url.parse()?] },
         client: Urls {
             listen: network.client_listen().iter().map(url).collect::<Result<_, _>>()?,
-            advertise: vec![setting.me.client_url.parse()?],
+            advertise: vec![context.me.client_url.parse()?],
         },
         gate,
         compares,

@@ -4,8 +4,8 @@ mod discovery;
 mod hooks;
 mod instances;
 
-use super::fact::{Fact, Lifecycle};
-use super::setting::Setting;
+use super::context::Context;
+use super::event::{Event, Lifecycle};
 use crate::ec2::Session;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -15,14 +15,14 @@ use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
 /// What the tasks share.
-struct Context {
-    setting: Arc<Setting>,
+struct Shared {
+    context: Arc<Context>,
     session: Session,
-    facts: mpsc::Sender<Fact>,
+    facts: mpsc::Sender<Event>,
 }
 
-impl Context {
-    async fn report(&self, fact: Fact) {
+impl Shared {
+    async fn report(&self, fact: Event) {
         // The receiver is only gone while the process exits.
         let _ = self.facts.send(fact).await;
     }
@@ -30,18 +30,18 @@ impl Context {
 
 /// Starts the tasks, if discovery is configured.
 pub(super) fn start(
-    setting: &Arc<Setting>,
-    facts: &mpsc::Sender<Fact>,
+    context: &Arc<Context>,
+    facts: &mpsc::Sender<Event>,
     doubted: watch::Receiver<BTreeSet<String>>,
     lifecycle: watch::Receiver<Lifecycle>,
     tasks: &TaskTracker,
 ) {
-    let Some(method) = setting.config.cluster.discovery().cloned() else { return };
-    let session = Session::new(&setting.config.site.aws);
-    let context = Arc::new(Context { setting: setting.clone(), session, facts: facts.clone() });
-    tasks.spawn(discovery::run(context.clone(), method));
-    tasks.spawn(instances::run(context.clone(), doubted));
-    tasks.spawn(hooks::run(context, lifecycle));
+    let Some(method) = context.config.cluster.discovery().cloned() else { return };
+    let session = Session::new(&context.config.site.aws);
+    let shared = Arc::new(Shared { context: context.clone(), session, facts: facts.clone() });
+    tasks.spawn(discovery::run(shared.clone(), method));
+    tasks.spawn(instances::run(shared.clone(), doubted));
+    tasks.spawn(hooks::run(shared, lifecycle));
 }
 
 /// Returns a polling interval that grows from one second to `max` as `changed_at` recedes, with jitter.

@@ -10,20 +10,20 @@ use std::io;
 
 /// What the disk remembers.
 #[derive(Debug)]
-pub(super) struct Files {
+pub(crate) struct Files {
     /// Who this disk is; `None` if it was never used.
-    pub(super) identity: Option<Identity>,
+    pub(crate) identity: Option<Identity>,
     /// Its part in its lineage.
-    pub(super) state: State,
+    pub(crate) state: State,
     /// What others said.
-    pub(super) recall: Recall,
+    pub(crate) recall: Recall,
     /// The last order to hold, or to release.
-    pub(super) hold: Option<Order>,
+    pub(crate) hold: Option<Order>,
 }
 
 /// Why one of the files cannot be used. It was left as it is.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum FileError {
+pub(crate) enum FileError {
     /// The system does not give it.
     #[error("{path} cannot be read")]
     Read {
@@ -57,14 +57,14 @@ const HOLD: &str = "hold";
 
 impl FileError {
     /// Whether it may succeed by itself later: the disk failed, and what the file holds was not seen.
-    pub(super) fn may_pass(&self) -> bool {
+    pub(crate) fn may_pass(&self) -> bool {
         matches!(self, Self::Read { source, .. } if durable::may_pass(source))
     }
 }
 
 /// Reads all of them. A node that was never started has none; one that has an identity and no
 /// state was stopped in the middle of getting its identity, which promises nothing yet.
-pub(super) fn load(home: &Utf8Path) -> Result<Files, FileError> {
+pub(crate) fn load(home: &Utf8Path) -> Result<Files, FileError> {
     let identity: Option<Identity> = read(home, IDENTITY)?;
     let state: Option<State> = read(home, STATE)?;
     if identity.is_none() && state.as_ref().is_some_and(|state| *state != State::default()) {
@@ -99,23 +99,23 @@ fn write<T: Serialize>(home: &Utf8Path, name: &str, content: &T) -> io::Result<(
 
 /// Makes a new identity durable, and an empty state after it. A crash between the two leaves the new
 /// identity with the old state, whose data is in quarantine by then: it is given up once more.
-pub(super) fn identify(home: &Utf8Path, identity: &Identity) -> io::Result<()> {
+pub(crate) fn identify(home: &Utf8Path, identity: &Identity) -> io::Result<()> {
     write(home, IDENTITY, identity)?;
     write(home, STATE, &State::default())
 }
 
 /// Makes the state durable.
-pub(super) fn remember(home: &Utf8Path, state: &State) -> io::Result<()> {
+pub(crate) fn remember(home: &Utf8Path, state: &State) -> io::Result<()> {
     write(home, STATE, state)
 }
 
 /// Makes what others said durable.
-pub(super) fn recall(home: &Utf8Path, recall: &Recall) -> io::Result<()> {
+pub(crate) fn recall(home: &Utf8Path, recall: &Recall) -> io::Result<()> {
     write(home, SEEN, recall)
 }
 
 /// Makes the order to hold or to release durable.
-pub(super) fn hold(home: &Utf8Path, order: &Order) -> io::Result<()> {
+pub(crate) fn hold(home: &Utf8Path, order: &Order) -> io::Result<()> {
     durable::private_dir(home)?;
     durable::write(&home.join(HOLD), &order.encode())
 }

@@ -135,7 +135,7 @@ impl Certificates {
     }
 
     /// Reads them again. What cannot be used stays as it was.
-    pub(super) fn reload(&self) {
+    pub(crate) fn reload(&self) {
         let pairs = [
             (SERVER, &self.server, &self.keys.server, self.hosts[0]),
             (PEER, &self.peer, &self.keys.peer, self.hosts[1]),
@@ -153,14 +153,14 @@ impl Certificates {
     }
 
     /// What accepts connections with a client's certificate; ALPN for HTTP/2 if `http2`.
-    pub(super) fn acceptor(&self, http2: bool) -> Result<TlsAcceptor, rustls::Error> {
+    pub(crate) fn acceptor(&self, http2: bool) -> Result<TlsAcceptor, rustls::Error> {
         let mut config = tls::server_config(&self.server, Arc::new(DefaultTimeProvider))?;
         config.alpn_protocols = vec![if http2 { b"h2".to_vec() } else { b"http/1.1".to_vec() }];
         Ok(TlsAcceptor::from(Arc::new(config)))
     }
 
     /// What reaches the etcd of another member at this host: etcd takes a peer's certificate from its clients too.
-    pub(super) fn client(&self, host: &str) -> Result<TlsSettings, Box<dyn Error + Send + Sync>> {
+    pub(crate) fn client(&self, host: &str) -> Result<TlsSettings, Box<dyn Error + Send + Sync>> {
         let config = tls::client_config(&self.peer, Arc::new(DefaultTimeProvider))?;
         let (_, config) = watch::channel(Arc::new(config));
         Ok(TlsSettings { name: ServerName::try_from(host.to_owned())?, config })

@@ -13,7 +13,7 @@ use std::time::Duration;
 const EVERY: Duration = Duration::from_secs(1);
 
 /// Returns when the disk is there, at once if the configuration names none.
-pub(super) async fn wait(site: &Site) {
+pub(crate) async fn wait(site: &Site) {
     let mut said = String::new();
     while let Err(missing) = look(site) {
         if missing != said {
@@ -42,7 +42,7 @@ fn tell(state: &str) {
 ///
 /// # Errors
 /// What is missing.
-pub(super) fn look(site: &Site) -> Result<(), String> {
+pub(crate) fn look(site: &Site) -> Result<(), String> {
     let Some(mark) = &site.data_disk else { return Ok(()) };
     match fs::metadata(mark) {
         Ok(there) if !there.file_type().is_block_device() => return Ok(()),

@@ -3,7 +3,7 @@
 //! What a signal has set off in this process ends with it at `execve`, but a signal that is blocked and pending stays
 //! so (POSIX, `exec`; signal(7)). An order to stop that comes too late for this program is left pending for the next.
 
-use super::fact::Fact;
+use super::event::Event;
 use nix::sys::signal::{SigSet, Signal, raise};
 use std::io;
 use std::sync::Arc;
@@ -37,7 +37,7 @@ impl Signals {
     /// and that nobody obeyed. A reload needs no such care: the next program reads everything anew.
     pub(super) fn keep(&self) {
         let kept = SigSet::from_iter(ALL).thread_block().and_then(|()| {
-            let stop = self.sent().any(|signal| matches!(meaning(signal), Fact::Stop));
+            let stop = self.sent().any(|signal| matches!(meaning(signal), Event::Stop));
             if stop { raise(Signal::SIGTERM) } else { Ok(()) }
         });
         if let Err(error) = kept {
@@ -46,16 +46,16 @@ impl Signals {
     }
 }
 
-fn meaning(signal: Signal) -> Fact {
+fn meaning(signal: Signal) -> Event {
     match signal {
-        Signal::SIGHUP => Fact::Reload,
-        Signal::SIGUSR2 => Fact::Again,
-        _ => Fact::Stop,
+        Signal::SIGHUP => Event::Reload,
+        Signal::SIGUSR2 => Event::Again,
+        _ => Event::Stop,
     }
 }
 
 /// Passes signals on to the mind.
-pub(super) async fn forward(signals: Signals, facts: mpsc::Sender<Fact>) {
+pub(super) async fn forward(signals: Signals, facts: mpsc::Sender<Event>) {
     let [term, int, hup, usr2] = ALL.map(|kind| signal(SignalKind::from_raw(kind as i32)));
     let (Ok(mut term), Ok(mut int), Ok(mut hup), Ok(mut usr2)) = (term, int, hup, usr2) else {
         tracing::error!("signals cannot be received: this process ends by SIGKILL alone, and etcd runs on");

@@ -1,9 +1,9 @@
 //! Feeds gossip with the addresses of discovered instances, and caches them on disk.
 
-use super::{Context, backoff};
+use super::{Shared, backoff};
 use crate::config::discovery::Discovery;
 use crate::degraded::Code;
-use crate::run::fact::Fact;
+use crate::run::event::Event;
 use camino::Utf8Path;
 use e2d_core::memory;
 use e2d_etcd::durable;
@@ -25,22 +25,22 @@ struct Cache {
     addresses: BTreeSet<SocketAddr>,
 }
 
-pub(super) async fn run(context: Arc<Context>, method: Discovery) {
-    let Context { setting, session, .. } = &*context;
-    let path = setting.home.join("discovery");
+pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
+    let Shared { context, session, .. } = &*shared;
+    let path = context.home.join("discovery");
     let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| memory::decode(&bytes).ok()).unwrap_or_default();
-    setting.discovered.send_replace(cache.addresses);
+    context.discovered.send_replace(cache.addresses);
     let (started, mut complete_at) = (Instant::now(), Instant::now());
     loop {
         let problems = match Box::pin(session.discover(&method)).await {
             Ok(found) => {
-                let addresses: BTreeSet<_> = found.addresses(setting.config.network.gossip()).collect();
-                if !addresses.is_empty() && addresses != *setting.discovered.borrow() {
+                let addresses: BTreeSet<_> = found.addresses(context.config.network.gossip()).collect();
+                if !addresses.is_empty() && addresses != *context.discovered.borrow() {
                     tracing::info!(?addresses, "discovered peers");
-                    setting.discovered.send_replace(addresses.clone());
+                    context.discovered.send_replace(addresses.clone());
                     tokio::task::block_in_place(|| save(&path, addresses));
                 }
-                context.report(Fact::Zones(found.instances.into_iter().filter_map(|found| found.zone).collect())).await;
+                shared.report(Event::Zones(found.instances.into_iter().filter_map(|found| found.zone).collect())).await;
                 if found.problems.is_empty() {
                     complete_at = Instant::now();
                 }
@@ -49,7 +49,7 @@ pub(super) async fn run(context: Arc<Context>, method: Discovery) {
             Err(error) => vec![error.to_string()],
         };
         let messages = problems.iter().map(|problem| format!("peer discovery: {problem}. Next: `e2d doctor`"));
-        setting.degraded.set(Code::DiscoveryFailed, messages);
+        context.degraded.set(Code::DiscoveryFailed, messages);
         tokio::time::sleep(backoff(started, MAX_INTERVAL)).await;
     }
 }

@@ -1,9 +1,9 @@
 //! Watches IMDS for termination notices, and completes lifecycle hooks.
 
-use super::{Context, backoff};
+use super::{Shared, backoff};
 use crate::config::discovery::Hooks;
 use crate::degraded::Code;
-use crate::run::fact::{Fact, Lifecycle};
+use crate::run::event::{Event, Lifecycle};
 use e2d_core::lifecycle::Readiness;
 use e2d_ec2::{Error, Transition};
 use std::sync::Arc;
@@ -21,36 +21,36 @@ const SPOT_GRACE: Duration = Duration::from_mins(1);
 /// How long Auto Scaling may take to list a new instance.
 const LISTED_WITHIN: Duration = Duration::from_mins(5);
 
-pub(super) async fn run(context: Arc<Context>, lifecycle: watch::Receiver<Lifecycle>) {
+pub(super) async fn run(shared: Arc<Shared>, lifecycle: watch::Receiver<Lifecycle>) {
     let (sender, target) = watch::channel(None);
-    tokio::join!(Box::pin(watch_notices(&context, sender)), Box::pin(serve_hooks(&context, target, lifecycle)));
+    tokio::join!(Box::pin(watch_notices(&shared, sender)), Box::pin(serve_hooks(&shared, target, lifecycle)));
 }
 
 fn is_termination(target: Option<&str>) -> bool {
     target.is_some_and(|state| state.ends_with("Terminated"))
 }
 
-async fn watch_notices(context: &Context, target: watch::Sender<Option<String>>) {
-    let imds = &context.session.imds;
+async fn watch_notices(shared: &Shared, target: watch::Sender<Option<String>>) {
+    let imds = &shared.session.imds;
     let mut was_interrupted = false;
     loop {
         if let Ok(state @ Some(_)) = imds.target_state().await
             && state != *target.borrow()
         {
             if is_termination(state.as_deref()) {
-                context.report(Fact::Terminating { cause: "Auto Scaling termination", grace: HOOK_GRACE }).await;
+                shared.report(Event::Terminating { cause: "Auto Scaling termination", grace: HOOK_GRACE }).await;
             }
             target.send_replace(state);
         }
         match imds.is_interrupted().await {
             Ok(true) if !was_interrupted => {
                 was_interrupted = true;
-                context.report(Fact::Terminating { cause: "spot interruption", grace: SPOT_GRACE }).await;
+                shared.report(Event::Terminating { cause: "spot interruption", grace: SPOT_GRACE }).await;
             }
             // The instance was hibernated, and has resumed.
             Ok(false) if was_interrupted && !is_termination(target.borrow().as_deref()) => {
                 was_interrupted = false;
-                context.report(Fact::TerminationCancelled).await;
+                shared.report(Event::TerminationCancelled).await;
             }
             _ => {}
         }
@@ -60,18 +60,18 @@ async fn watch_notices(context: &Context, target: watch::Sender<Option<String>>)
 
 /// Serves the hooks of each transition. A launch hook fires again when an instance returns from standby.
 async fn serve_hooks(
-    context: &Context,
+    shared: &Shared,
     mut target: watch::Receiver<Option<String>>,
     mut lifecycle: watch::Receiver<Lifecycle>,
 ) {
-    if context.setting.config.health.hooks == Hooks::None {
+    if shared.context.config.health.hooks == Hooks::None {
         return;
     }
     loop {
         let terminates = is_termination(target.borrow_and_update().as_deref());
         let transition = if terminates { Transition::Termination } else { Transition::Launch };
         let served = async {
-            serve(context, transition, &mut lifecycle).await;
+            serve(shared, transition, &mut lifecycle).await;
             std::future::pending::<()>().await;
         };
         tokio::select! {
@@ -90,7 +90,7 @@ enum Step {
     Complete,
 }
 
-async fn serve(context: &Context, transition: Transition, lifecycle: &mut watch::Receiver<Lifecycle>) {
+async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::Receiver<Lifecycle>) {
     let started = Instant::now();
     loop {
         let step = match (transition, *lifecycle.borrow_and_update()) {
@@ -103,11 +103,11 @@ async fn serve(context: &Context, transition: Transition, lifecycle: &mut watch:
         };
         let mut interval = if step == Step::Complete { backoff(started, HEARTBEAT_EVERY) } else { HEARTBEAT_EVERY };
         if step != Step::Ignore {
-            let result = Box::pin(apply(context, transition, step, started)).await;
+            let result = Box::pin(apply(shared, transition, step, started)).await;
             let problem = result.as_ref().err().map(|error| {
                 format!("lifecycle hooks: {error}. Next: `e2d doctor`, or set --lifecycle-hooks none if there are none")
             });
-            context.setting.degraded.set(Code::LifecycleHookFailed, problem);
+            shared.context.degraded.set(Code::LifecycleHookFailed, problem);
             match result {
                 Ok(true) => return,
                 Err(Error::Denied(_)) => interval = backoff(started, Duration::from_mins(5)),
@@ -121,17 +121,17 @@ async fn serve(context: &Context, transition: Transition, lifecycle: &mut watch:
 }
 
 /// Returns whether the transition needs nothing more from e2d.
-async fn apply(context: &Context, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
-    let Some(member) = context.session.membership().await? else { return Ok(started.elapsed() > LISTED_WITHIN) };
+async fn apply(shared: &Shared, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
+    let Some(member) = shared.session.membership().await? else { return Ok(started.elapsed() > LISTED_WITHIN) };
     match (transition, member.state.as_str()) {
         (Transition::Launch, "Pending:Wait") | (Transition::Termination, "Terminating:Wait") => {}
         // IMDS announces the target before the hook starts, for example while a load balancer drains.
         (Transition::Launch, "Pending") | (Transition::Termination, _) => return Ok(false),
         (Transition::Launch, _) => return Ok(true),
     }
-    let client = context.session.client().await?;
+    let client = shared.session.client().await?;
     let mut hooks = client.hooks(&member.group).await?;
-    hooks.retain(|hook| hook.transition == transition && context.setting.config.health.hooks.includes(&hook.name));
+    hooks.retain(|hook| hook.transition == transition && shared.context.config.health.hooks.includes(&hook.name));
     let mut completed = 0;
     for hook in &hooks {
         if step == Step::Heartbeat {

@@ -4,8 +4,8 @@
 
 use super::Certificates;
 use crate::config::Keys;
-use crate::run::fact::Fact;
-use crate::run::setting::Setting;
+use crate::run::context::Context;
+use crate::run::event::Event;
 use camino::Utf8PathBuf;
 use e2d_pki::AuthorityFiles;
 use e2d_pki::renew::{self, Issuer, State};
@@ -24,16 +24,16 @@ const RENEW_EVERY: Duration = Duration::from_hours(1);
 type Stamps = [Option<(u64, i64, i64, u64)>; 5];
 
 struct Follower {
-    setting: Arc<Setting>,
+    context: Arc<Context>,
     used: Stamps,
     last: Stamps,
     renewed: Option<Instant>,
 }
 
 /// Follows the files for as long as somebody listens for facts. Without keys it has nothing to do.
-pub(in crate::run) async fn follow(setting: Arc<Setting>, facts: mpsc::Sender<Fact>) {
-    let Some(used) = setting.certificates.as_ref().map(stamps) else { return };
-    let mut follower = Follower { setting, used, last: used, renewed: None };
+pub(in crate::run) async fn follow(context: Arc<Context>, facts: mpsc::Sender<Event>) {
+    let Some(used) = context.certificates.as_ref().map(stamps) else { return };
+    let mut follower = Follower { context, used, last: used, renewed: None };
     while !facts.is_closed() {
         // Files may lie on a disk that does not answer, and a key takes a while to be made.
         let Ok(next) = tokio::task::spawn_blocking(move || follower.look()).await else { return };
@@ -47,7 +47,7 @@ pub(in crate::run) async fn follow(setting: Arc<Setting>, facts: mpsc::Sender<Fa
 
 impl Follower {
     fn look(mut self) -> Self {
-        let Some(certificates) = &self.setting.certificates else { return self };
+        let Some(certificates) = &self.context.certificates else { return self };
         if self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_EVERY) {
             renew(&certificates.keys);
             self.renewed = Some(Instant::now());

@@ -3,7 +3,7 @@
 //! A cluster whose machines all go, disks and all, is stopped node by node. The last changes are in the database of whoever led last, and nobody is left to
 //! record them: so each node looks into its own, and stores what is missing.
 
-use super::Hands;
+use super::Executor;
 use crate::run::describe::chain;
 use camino::Utf8PathBuf;
 use e2d_backup::database::{Database, DatabaseError, Lease, Record};
@@ -25,20 +25,20 @@ const STORED_WITHIN: Duration = Duration::from_secs(20);
 /// Delay between attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 
-impl Hands {
+impl Executor {
     /// Stores what etcd, which has ended, holds beyond the record.
     ///
     /// Returns `false` if changes may be missing from the store and a later call could still store them.
     pub(in crate::run) async fn store_rest(&self, world: &World) -> bool {
         let Some(recording) = changes::rest(world) else { return true };
-        let Some(store) = self.setting.store.clone() else { return true };
+        let Some(store) = self.context.store.clone() else { return true };
         let flush = Flush {
             store,
-            keys: self.setting.archive_keys.clone(),
+            keys: self.context.archive_keys.clone(),
             stream: Stream { epoch: recording.place.epoch, cluster: recording.place.cluster },
             from: recording.from,
-            database: self.setting.data_dir.join("member/snap/db"),
-            delta_bytes: self.setting.config.snapshots.delta_bytes,
+            database: self.context.data_dir.join("member/snap/db"),
+            delta_bytes: self.context.config.snapshots.delta_bytes,
         };
         let outcome = flush.run().await;
         match &outcome {

@@ -1,9 +1,9 @@
 //! What a sealed disk holds, committed or not, is kept in the store.
 
 use super::backup::write;
-use super::{Hands, SCRATCH};
+use super::{Executor, SCRATCH};
 use crate::run::describe::chain;
-use crate::run::fact::Outcome;
+use crate::run::event::Outcome;
 use e2d_backup::archive::{Archive, Manifest, Statement};
 use e2d_backup::catalogue::{self, Listed};
 use e2d_backup::store::Store;
@@ -13,14 +13,14 @@ use e2d_core::observe::{DataDir, DiskData, World};
 use e2d_etcd::scratch::Scratch;
 use e2d_etcd::{datadir, durable};
 
-impl Hands {
+impl Executor {
     /// Makes an archive of the data directory as it is, by way of a copy and a server on that.
     pub(super) async fn conserve(&self, world: &World) -> Outcome {
         let taken = tokio::select! {
             taken = self.try_conserve(world) => taken,
             () = self.hurry.cancelled() => Err("this node is stopping".to_owned()),
         };
-        let cleared = durable::remove_tree(&self.setting.home.join(SCRATCH));
+        let cleared = durable::remove_tree(&self.context.home.join(SCRATCH));
         match (taken, cleared) {
             (Ok(outcome), Ok(())) => outcome,
             (Err(error), _) => Outcome::Failed(error),
@@ -30,12 +30,12 @@ impl Hands {
 
     /// One that was stored before and never read back is read back first: each try would leave another in the store.
     async fn try_conserve(&self, world: &World) -> Result<Outcome, String> {
-        let store = self.setting.store.as_ref().ok_or("there is no store")?;
+        let store = self.context.store.as_ref().ok_or("there is no store")?;
         let (place, node) = world.state.place.zip(world.node()).ok_or("no place in any cluster")?;
         let Some(DataDir::Member(data)) = &world.data else { return Err("there is no data".into()) };
         let whole = store.to_the_last_byte();
         let store = whole.as_ref().unwrap_or(store);
-        let contents = catalogue::read(store, &self.setting.archive_keys).await.map_err(|error| chain(&error))?;
+        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
         let is_stored = |listed: &&Listed| {
             let Manifest { lineage, epoch, node_id, raft_term, raft_index, sealed, .. } = listed.archive.manifest;
             let is_ours = (lineage, epoch, node_id, sealed) == (place.lineage, place.epoch, node, true);
@@ -57,8 +57,8 @@ impl Hands {
         node: NodeId,
         data: &DiskData,
     ) -> Result<Archive, String> {
-        let program = self.setting.programs.etcd().await.map_err(|error| chain(&error))?;
-        let (data_dir, scratch) = (self.setting.data_dir.clone(), self.setting.home.join(SCRATCH));
+        let program = self.context.programs.etcd().await.map_err(|error| chain(&error))?;
+        let (data_dir, scratch) = (self.context.data_dir.clone(), self.context.home.join(SCRATCH));
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
         let copy = scratch.join("data");
         let copied = tokio::task::spawn_blocking(move || datadir::copy_whole(&data_dir, None, &copy)).await;
@@ -80,7 +80,7 @@ impl Hands {
             sealed: true,
             created_at: jiff::Timestamp::now(),
         };
-        let archive = write(store, &self.setting.archive_keys, server.client(), &statement).await?;
+        let archive = write(store, &self.context.archive_keys, server.client(), &statement).await?;
         server.end().await;
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
         Ok(archive)

@@ -4,10 +4,10 @@
 //! nothing, nothing more is asked of etcd, which keeps its history until somebody compacts it. When that overtakes the record, or what etcd holds is not
 //! what was recorded before, the record is cut off. It begins anew from what etcd holds now, and the plan takes another archive to lead there.
 
-use super::act::Hands;
+use super::apply::Executor;
+use super::context::Context;
 use super::describe::chain;
-use super::fact::{Fact, Recorded};
-use super::setting::Setting;
+use super::event::{Event, Recorded};
 use e2d_backup::database::{Lease, Position, Record};
 use e2d_backup::segment::{self, Joint, Packed, Segment, Stream, WriteError, Writer};
 use e2d_backup::store::{Disposition, Store};
@@ -56,8 +56,13 @@ impl<E: Error> From<E> for End {
 }
 
 /// Records whatever is wanted, until nobody wants anything any more.
-pub(super) async fn record(setting: Arc<Setting>, hands: Arc<Hands>, facts: mpsc::Sender<Fact>, mut wanted: Wanted) {
-    let Some(store) = setting.store.clone() else { return };
+pub(super) async fn record(
+    context: Arc<Context>,
+    hands: Arc<Executor>,
+    facts: mpsc::Sender<Event>,
+    mut wanted: Wanted,
+) {
+    let Some(store) = context.store.clone() else { return };
     // Where it last had to begin anew, and in which place.
     let mut anew: Option<Recording> = None;
     let mut closed_since: Option<Instant> = None;
@@ -74,7 +79,7 @@ pub(super) async fn record(setting: Arc<Setting>, hands: Arc<Hands>, facts: mpsc
         let (recording, is_anew) = anew.filter(is_as_far).map_or((recording, false), |anew| (anew, true));
         let end = {
             let _open = hands.following.acquire().await;
-            match Session::begin(&setting, &hands, &store, recording, is_anew).await {
+            match Session::begin(&context, &hands, &store, recording, is_anew).await {
                 Ok(mut session) => {
                     failing_since = None;
                     session.go_on(&facts, &mut wanted).await
@@ -100,7 +105,7 @@ pub(super) async fn record(setting: Arc<Setting>, hands: Arc<Hands>, facts: mpsc
                 Recorded::Stuck(recording.from, error)
             }
         };
-        if facts.send(Fact::Recorded(told)).await.is_err() {
+        if facts.send(Event::Recorded(told)).await.is_err() {
             return;
         }
         let delay = (failing_since.get_or_insert_with(Instant::now).elapsed() / 30).clamp(AGAIN_AFTER, MAX_START_DELAY);
@@ -148,13 +153,13 @@ impl Batch {
 impl Session {
     /// Finds out where the record ends, and goes on from there.
     async fn begin(
-        setting: &Setting,
-        hands: &Hands,
+        context: &Context,
+        hands: &Executor,
         store: &Arc<dyn Store>,
         recording: Recording,
         is_anew: bool,
     ) -> Result<Self, End> {
-        let (keys, place) = (&setting.archive_keys, recording.place);
+        let (keys, place) = (&context.archive_keys, recording.place);
         let stream = Stream { epoch: place.epoch, cluster: place.cluster };
         // Whoever recorded before may have got further than this node's last look at the store.
         let end = match segment::end(&**store, keys, stream, recording.from).await {
@@ -167,7 +172,7 @@ impl Session {
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
         let joint = Joint::at(end.revision);
-        let snapshots = &setting.config.snapshots;
+        let snapshots = &context.config.snapshots;
         Ok(Self {
             client,
             changes,
@@ -183,7 +188,7 @@ impl Session {
         })
     }
 
-    async fn go_on(&mut self, facts: &mpsc::Sender<Fact>, wanted: &mut Wanted) -> End {
+    async fn go_on(&mut self, facts: &mpsc::Sender<Event>, wanted: &mut Wanted) -> End {
         loop {
             let due = self.batch.since.map(|since| since + self.interval);
             let is_due = async {
@@ -217,7 +222,7 @@ impl Session {
             if let Err(end) = stored {
                 return end;
             }
-            if facts.send(Fact::Recorded(Recorded::Through(self.batch.follows))).await.is_err() {
+            if facts.send(Event::Recorded(Recorded::Through(self.batch.follows))).await.is_err() {
                 return End::Unwanted;
             }
         }
@@ -255,7 +260,7 @@ impl Session {
     }
 
     /// Stores what was gathered, however often that takes, or until it is not wanted any more and does not end soon.
-    async fn store(&mut self, facts: &mpsc::Sender<Fact>, wanted: &mut Wanted) -> Result<(), End> {
+    async fn store(&mut self, facts: &mpsc::Sender<Event>, wanted: &mut Wanted) -> Result<(), End> {
         let recording = self.recording;
         let given_up = async {
             unwanted(wanted, recording).await;
@@ -266,7 +271,7 @@ impl Session {
             while let Err(end) = self.store_once().await {
                 let End::Failed(error) = end else { return Err(end) };
                 tracing::debug!(error, "a segment is not stored yet");
-                let _ = facts.send(Fact::Recorded(Recorded::Stuck(self.batch.follows, error))).await;
+                let _ = facts.send(Event::Recorded(Recorded::Stuck(self.batch.follows, error))).await;
                 tokio::time::sleep(pause).await;
                 pause = (pause * 2).min(AGAIN_AFTER);
             }

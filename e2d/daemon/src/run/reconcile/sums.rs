@@ -1,9 +1,9 @@
 //! Digests of the keyspace: when ours is taken, and what the others' say.
 
-use super::Mind;
+use super::Reconciler;
 use crate::run::agree::{Agreement, Sum};
 use crate::run::describe::chain;
-use crate::run::fact::Fact;
+use crate::run::event::Event;
 use e2d_core::id::{MemberId, NodeId, Nonce, Revision};
 use e2d_core::observe::{Accord, Gate};
 use e2d_core::time::Moment;
@@ -33,7 +33,7 @@ pub(super) struct Sums {
     summed_at: Moment,
 }
 
-impl Mind {
+impl Reconciler {
     /// Takes a sum when it is due: the leader's node by its own clock, the others in the leader's round.
     pub(super) fn compare_sums(&mut self) {
         let (Some(place), Some(status)) = (self.world.state.place, self.world.status().copied()) else { return };
@@ -82,7 +82,7 @@ impl Mind {
         if self.is_in_doubt() {
             return SOON.max(took * HURRIED);
         }
-        (self.setting.config.health.check_interval * INTERVALS).max(took * SPARING)
+        (self.context.config.health.check_interval * INTERVALS).max(took * SPARING)
     }
 
     fn leaders_node(&self) -> Option<NodeId> {
@@ -104,7 +104,7 @@ impl Mind {
                     None
                 }
             };
-            let _ = facts.send(Fact::Summed { sum, took: began.elapsed() }).await;
+            let _ = facts.send(Event::Summed { sum, took: began.elapsed() }).await;
         });
     }
 

@@ -1,6 +1,6 @@
 //! An operator's order to hold: heard, counted down, and kept on the disk.
 
-use super::Mind;
+use super::Reconciler;
 use crate::run::files;
 use e2d_core::hold::{Order, Standing};
 use e2d_core::observe::Hold;
@@ -34,7 +34,7 @@ impl Holds {
     }
 }
 
-impl Mind {
+impl Reconciler {
     /// Another node tells of an order.
     pub(super) fn hear_hold(&mut self, order: Order) {
         let now = self.world.now;
@@ -88,9 +88,9 @@ impl Mind {
 
     async fn write_hold(&mut self, order: Option<Order>) -> Result<(), String> {
         let Some(order) = order else { return Ok(()) };
-        let (home, content) = (self.setting.home.clone(), order.clone());
+        let (home, content) = (self.context.home.clone(), order.clone());
         let written = tokio::task::spawn_blocking(move || files::hold(&home, &content)).await;
-        written.map_err(|error| error.to_string())?.map_err(|error| format!("{}: {error}", self.setting.home))?;
+        written.map_err(|error| error.to_string())?.map_err(|error| format!("{}: {error}", self.context.home))?;
         self.holds.kept = Some(order);
         Ok(())
     }

@@ -20,7 +20,7 @@ use std::time::Duration;
 
 /// One observation, or the end of one act.
 #[derive(Debug)]
-pub(super) enum Fact {
+pub(super) enum Event {
     /// A look at our etcd.
     Etcd(Box<EtcdLook>),
     /// Our etcd ended.

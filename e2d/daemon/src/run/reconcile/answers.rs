@@ -1,11 +1,11 @@
 //! What other nodes ask about their disks, answered.
 
-use super::Mind;
+use super::Reconciler;
 use crate::run::files;
 use e2d_core::interview::{self, Question};
 use e2d_core::plan::Track;
 
-impl Mind {
+impl Reconciler {
     /// Answers what another node asks about its disk, after what was asked is durable. While the same
     /// file is being written for another reason the question is dropped: its asker repeats it.
     pub(super) async fn testify(&mut self, incoming: e2d_gossip::Incoming) {
@@ -20,7 +20,7 @@ impl Mind {
             self.talk.answer(&incoming, &testimony).await;
             return;
         }
-        let (home, content) = (self.setting.home.clone(), recall.clone());
+        let (home, content) = (self.context.home.clone(), recall.clone());
         let written = tokio::task::spawn_blocking(move || files::recall(&home, &content)).await;
         match written {
             Ok(Ok(())) => {

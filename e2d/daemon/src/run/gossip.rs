@@ -4,8 +4,8 @@
 //! one begins, under a new boot id.
 
 use super::agree::Sum;
-use super::fact::Fact;
-use super::setting::Setting;
+use super::context::Context;
+use super::event::Event;
 use bytes::Bytes;
 use e2d_core::hold::Order;
 use e2d_core::id::{BootId, NodeId};
@@ -36,9 +36,9 @@ const ROUND: Duration = Duration::from_secs(2);
 const RESOLVE_EVERY: Duration = Duration::from_secs(10);
 
 /// This node's voice.
-pub(super) struct Talk {
-    setting: Arc<Setting>,
-    facts: mpsc::Sender<Fact>,
+pub(super) struct GossipHandle {
+    context: Arc<Context>,
+    facts: mpsc::Sender<Event>,
     tasks: TaskTracker,
     voice: Option<Voice>,
     asked: Option<(u64, tokio::time::Instant)>,
@@ -51,9 +51,9 @@ struct Voice {
     copy: Option<(e2d_core::id::Nonce, Bytes)>,
 }
 
-impl Talk {
-    pub(super) fn new(setting: Arc<Setting>, facts: mpsc::Sender<Fact>, tasks: TaskTracker) -> Self {
-        Self { setting, facts, tasks, voice: None, asked: None }
+impl GossipHandle {
+    pub(super) fn new(context: Arc<Context>, facts: mpsc::Sender<Event>, tasks: TaskTracker) -> Self {
+        Self { context, facts, tasks, voice: None, asked: None }
     }
 
     /// Speaks as this disk from now on. Returns the boot id to be known by, if the voice is new.
@@ -64,14 +64,14 @@ impl Talk {
         }
         self.leave().await;
         let boot = BootId(rand::random::<u64>().max(1));
-        let listen = self.setting.config.network.gossip();
-        let engine = Settings { node, boot, addr: listen, keys: self.setting.keyring(), timing: Timing::default() };
-        let settings = ShellSettings { engine, listen, epoch: self.setting.epoch() };
+        let listen = self.context.config.network.gossip();
+        let engine = Settings { node, boot, addr: listen, keys: self.context.keyring(), timing: Timing::default() };
+        let settings = ShellSettings { engine, listen, epoch: self.context.epoch() };
         let (gossip, incoming) = Gossip::start(settings).await?;
         self.tasks.spawn(forward_views(gossip.view(), self.facts.clone()));
         self.tasks.spawn(forward_questions(incoming, self.facts.clone()));
         let known = world.recall.addresses.values().filter_map(|addr| addr.parse().ok()).collect();
-        self.tasks.spawn(seek(self.setting.clone(), gossip.clone(), known));
+        self.tasks.spawn(seek(self.context.clone(), gossip.clone(), known));
         self.voice = Some(Voice { node, gossip, told: BTreeMap::new(), copy: None });
         Ok(Some(boot))
     }
@@ -98,9 +98,9 @@ impl Talk {
             if voice.copy.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
                 voice.copy = Some((lineage.nonce, lineage.encode("").into()));
                 if world.policy.discovers {
-                    self.setting
+                    self.context
                         .recorded
-                        .send_replace(member_addresses(lineage, self.setting.config.network.gossip().port()));
+                        .send_replace(member_addresses(lineage, self.context.config.network.gossip().port()));
                 }
             }
             items.extend(voice.copy.iter().map(|(_, copy)| (COPY, copy.clone())));
@@ -135,7 +135,7 @@ impl Talk {
             self.tasks.spawn(async move {
                 let Ok((from, body)) = gossip.ask(to, body, ROUND).await else { return };
                 if let Ok(testimony) = serde_json::from_slice::<Testimony>(&body) {
-                    let _ = facts.send(Fact::Testimony(from.node, testimony)).await;
+                    let _ = facts.send(Event::Testimony(from.node, testimony)).await;
                 }
             });
         }
@@ -242,45 +242,45 @@ fn one_a_node<'a>(peers: impl Iterator<Item = &'a PeerStatus>) -> BTreeMap<NodeI
     rows
 }
 
-async fn forward_views(mut views: tokio::sync::watch::Receiver<Arc<View>>, facts: mpsc::Sender<Fact>) {
+async fn forward_views(mut views: tokio::sync::watch::Receiver<Arc<View>>, facts: mpsc::Sender<Event>) {
     loop {
         let view = views.borrow_and_update().clone();
-        if facts.send(Fact::Gossip(view)).await.is_err() || views.changed().await.is_err() {
+        if facts.send(Event::Gossip(view)).await.is_err() || views.changed().await.is_err() {
             return;
         }
     }
 }
 
-async fn forward_questions(mut incoming: mpsc::Receiver<Incoming>, facts: mpsc::Sender<Fact>) {
+async fn forward_questions(mut incoming: mpsc::Receiver<Incoming>, facts: mpsc::Sender<Event>) {
     while let Some(question) = incoming.recv().await {
-        if facts.send(Fact::Question(question)).await.is_err() {
+        if facts.send(Event::Question(question)).await.is_err() {
             return;
         }
     }
 }
 
 /// Looks for the other nodes, for ever: by the configured addresses and names, and where they were last.
-async fn seek(setting: Arc<Setting>, gossip: Gossip, known: BTreeSet<SocketAddr>) {
+async fn seek(context: Arc<Context>, gossip: Gossip, known: BTreeSet<SocketAddr>) {
     use crate::config::address::SeedHost;
     let mut names: BTreeMap<String, BTreeSet<SocketAddr>> = BTreeMap::new();
     let mut view = gossip.view();
-    let mut discovered = setting.discovered.subscribe();
-    let mut recorded = setting.recorded.subscribe();
+    let mut discovered = context.discovered.subscribe();
+    let mut recorded = context.recorded.subscribe();
     let all = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
-        let given = setting.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
+        let given = context.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
             SeedHost::Name(_) => None,
         });
         let mut seeds: BTreeSet<SocketAddr> =
             known.iter().copied().chain(given).chain(names.values().flatten().copied()).collect();
-        seeds.extend(setting.discovered.borrow().iter());
-        seeds.extend(setting.recorded.borrow().iter());
-        seeds.into_iter().filter(|seed| *seed != setting.config.network.gossip()).collect()
+        seeds.extend(context.discovered.borrow().iter());
+        seeds.extend(context.recorded.borrow().iter());
+        seeds.into_iter().filter(|seed| *seed != context.config.network.gossip()).collect()
     };
     loop {
         // What is known without asking anybody comes first: names may take long, or never resolve (S17).
         gossip.seeds(all(&names)).await;
-        for seed in setting.config.cluster.seeds() {
+        for seed in context.config.cluster.seeds() {
             // A name that does not resolve now keeps the addresses that it had.
             let SeedHost::Name(name) = &seed.host else { continue };
             let asked = tokio::net::lookup_host((name.as_str(), seed.port));

@@ -1,8 +1,8 @@
 //! From a termination notice to the completed lifecycle hook.
 
-use super::{Ending, Mind, TICK_AT_REST};
+use super::{Ending, Reconciler, TICK_AT_REST};
 use crate::run::bucket_rules;
-use crate::run::fact::{Fact, Lifecycle};
+use crate::run::event::{Event, Lifecycle};
 use e2d_core::lifecycle::{self, Delay};
 use e2d_core::memory::Phase;
 use e2d_core::observe::{ExitCause, Process, Seen};
@@ -16,7 +16,7 @@ const FLUSH_WITHIN: Duration = Duration::from_mins(10);
 /// How long a signal to exit waits for the first snapshot of an epoch.
 const SIGNAL_GRACE: Duration = Duration::from_secs(20);
 
-impl Mind {
+impl Reconciler {
     /// Handles SIGTERM. On EC2 the disk may go with the instance, so the last delta needs a snapshot to follow.
     pub(super) fn exit(&mut self) {
         let world = &self.world;
@@ -70,19 +70,19 @@ impl Mind {
     /// Releases the hook once the last delta is stored, and idles until the instance shuts down.
     ///
     /// Exiting would let a service manager restart etcd, which would then accept writes that are never backed up.
-    pub(super) async fn await_shutdown(&mut self, inbox: &mut mpsc::Receiver<Fact>) -> Ending {
+    pub(super) async fn await_shutdown(&mut self, inbox: &mut mpsc::Receiver<Event>) -> Ending {
         let stopped_at = self.world.now;
         while !self.exits {
             if self.world.terminating.is_none() {
                 return Ending::Again;
             }
-            self.world.now = self.setting.now();
+            self.world.now = self.context.now();
             self.prove_alive();
             self.publish(&Report { lines: vec![] });
             if *self.looks.lifecycle.borrow() != Lifecycle::Drained {
                 if self.flush().await {
                     // Scaling to zero is a pause too.
-                    bucket_rules::check(&self.setting).await;
+                    bucket_rules::check(&self.context).await;
                     tracing::info!("drained; waiting for the instance to shut down");
                     self.looks.lifecycle.send_replace(Lifecycle::Drained);
                 } else if self.world.now.since(stopped_at) > FLUSH_WITHIN {
@@ -94,7 +94,7 @@ impl Mind {
             while !self.exits
                 && let Ok(fact) = tokio::time::timeout_at(next, inbox.recv()).await
             {
-                self.learn(fact.unwrap_or(Fact::Stop)).await;
+                self.learn(fact.unwrap_or(Event::Stop)).await;
             }
         }
         Ending::Stopped

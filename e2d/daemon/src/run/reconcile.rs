@@ -10,13 +10,13 @@ mod sums;
 mod termination;
 mod upkeep;
 
-use super::act::Hands;
-use super::fact::{Fact, Outcome};
+use super::apply::Executor;
+use super::context::Context;
+use super::event::{Event, Outcome};
 use super::files::Files;
+use super::gossip::{self, GossipHandle};
 use super::journal::{Entry, Journal, gist};
-use super::look::{Looks, Stir};
-use super::setting::Setting;
-use super::talk::{self, Talk};
+use super::observe::{Observers, Stir};
 use crate::metrics::{Numbers, Picture};
 use e2d_core::action::{Action, Kind, Refusal, StopReason};
 use e2d_core::id::{BootId, Epoch, NodeId, Nonce};
@@ -80,11 +80,11 @@ impl RefusedRun {
 
 /// The mind.
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
-pub(super) struct Mind {
-    setting: Arc<Setting>,
-    hands: Arc<Hands>,
-    looks: Looks,
-    talk: Talk,
+pub(super) struct Reconciler {
+    context: Arc<Context>,
+    hands: Arc<Executor>,
+    looks: Observers,
+    talk: GossipHandle,
     picture: watch::Sender<Arc<Picture>>,
     numbers: Arc<Numbers>,
     speaking: Vec<(&'static str, &'static str)>,
@@ -97,7 +97,7 @@ pub(super) struct Mind {
     looked: u64,
     wrote: u64,
     changed: u64,
-    heard: talk::Heard,
+    heard: gossip::Heard,
     told_of: Option<Nonce>,
     faces: Vec<(NodeId, BootId, bool)>,
     stirred_at: Moment,
@@ -113,30 +113,30 @@ pub(super) struct Mind {
     forecast: Forecast,
 }
 
-impl Mind {
+impl Reconciler {
     /// A mind that knows what the disk says.
     pub(super) fn new(
-        setting: Arc<Setting>,
+        context: Arc<Context>,
         files: Files,
-        hands: Arc<Hands>,
-        looks: Looks,
-        talk: Talk,
+        hands: Arc<Executor>,
+        looks: Observers,
+        talk: GossipHandle,
         picture: watch::Sender<Arc<Picture>>,
     ) -> Self {
         let Files { identity, state, recall, hold } = files;
-        let mut world = World::new(setting.now(), setting.policy.clone(), setting.me.clone(), identity, state, recall);
+        let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
         if let Some(child) = hands.child() {
             let gate = if child.gate() == e2d_etcd::launch::Gate::Gated { Gate::Gated } else { Gate::Open };
-            world.started(Process::Running { gate, since: setting.now() });
+            world.started(Process::Running { gate, since: context.now() });
         }
-        let journal = Journal::new(&setting.home);
+        let journal = Journal::new(&context.home);
         let (wanted, records_changes) =
-            (setting.policy.size, setting.policy.has_store && setting.policy.records_changes);
+            (context.policy.size, context.policy.has_store && context.policy.records_changes);
         let started = jiff::Timestamp::now();
         let numbers = Arc::new(Numbers { started, wanted, records_changes, ..Numbers::default() });
-        let holds = Holds::new(hold, setting.now());
+        let holds = Holds::new(hold, context.now());
         Self {
-            setting,
+            context,
             hands,
             looks,
             talk,
@@ -152,7 +152,7 @@ impl Mind {
             looked: 0,
             wrote: 0,
             changed: 0,
-            heard: talk::Heard::new(),
+            heard: gossip::Heard::new(),
             told_of: None,
             faces: Vec::new(),
             stirred_at: Moment::default(),
@@ -169,12 +169,12 @@ impl Mind {
     }
 
     /// Lives until the process may end.
-    pub(super) async fn live(mut self, mut inbox: mpsc::Receiver<Fact>) -> Ending {
+    pub(super) async fn live(mut self, mut inbox: mpsc::Receiver<Event>) -> Ending {
         self.hands.inspect();
         loop {
             let tick = if self.is_at_rest() { TICK_AT_REST } else { TICK };
             let fact = tokio::time::timeout(tick, inbox.recv()).await;
-            self.world.now = self.setting.now();
+            self.world.now = self.context.now();
             match fact {
                 Ok(Some(fact)) => self.learn(fact).await,
                 Ok(None) => return Ending::Stopped,
@@ -211,7 +211,7 @@ impl Mind {
                 Err(error) => return Ending::Deaf(error),
             }
             // All that may have taken its time.
-            self.world.now = self.setting.now();
+            self.world.now = self.context.now();
             if let Some(refusal) = self.think().await {
                 self.talk.leave().await;
                 return Ending::Refused(RefusedRun(refusal));
@@ -229,30 +229,30 @@ impl Mind {
         }
     }
 
-    async fn learn(&mut self, fact: Fact) {
+    async fn learn(&mut self, fact: Event) {
         match fact {
-            Fact::Etcd(look) => self.learn_etcd(*look),
-            Fact::Exited(cause) => self.exited(cause),
+            Event::Etcd(look) => self.learn_etcd(*look),
+            Event::Exited(cause) => self.exited(cause),
             // What was written since is not in it.
-            Fact::Store { asked, look } if asked < self.wrote && look.is_ok() => {}
-            Fact::Store { asked, look } => {
+            Event::Store { asked, look } if asked < self.wrote && look.is_ok() => {}
+            Event::Store { asked, look } => {
                 if look.is_ok() {
                     self.polling.completed = asked;
                 }
                 self.learn_store(*look);
             }
-            Fact::Data(data) => self.world.see_data(data),
-            Fact::Machine(name) => self.world.me.instance = Some(name),
-            Fact::Ended(machines) => self.world.end_machines(machines),
-            Fact::Zone(zone) => self.world.me.zone = Some(zone),
-            Fact::Zones(zones) => self.world.cloud.zones = Some(zones),
-            Fact::Launch(launch) => self.world.me.launch = Some(launch),
-            Fact::Instances(listing) => self.world.see_instances(listing),
-            Fact::Terminating { cause, grace } => self.notice_termination(cause, grace),
-            Fact::TerminationCancelled => self.world.terminating = None,
-            Fact::Gossip(view) => {
+            Event::Data(data) => self.world.see_data(data),
+            Event::Machine(name) => self.world.me.instance = Some(name),
+            Event::Ended(machines) => self.world.end_machines(machines),
+            Event::Zone(zone) => self.world.me.zone = Some(zone),
+            Event::Zones(zones) => self.world.cloud.zones = Some(zones),
+            Event::Launch(launch) => self.world.me.launch = Some(launch),
+            Event::Instances(listing) => self.world.see_instances(listing),
+            Event::Terminating { cause, grace } => self.notice_termination(cause, grace),
+            Event::TerminationCancelled => self.world.terminating = None,
+            Event::Gossip(view) => {
                 self.count_deaths(&view);
-                let told = talk::take_in(&mut self.world, &view, &mut self.heard);
+                let told = gossip::take_in(&mut self.world, &view, &mut self.heard);
                 for order in told.orders {
                     self.hear_hold(order);
                 }
@@ -260,17 +260,17 @@ impl Mind {
                     self.sums.agreement.hear(node, sum);
                 }
             }
-            Fact::Order(request) => self.obey(request).await,
-            Fact::HandedOver { request, heir, outcome } => self.handed_over(request, heir, outcome),
-            Fact::Testimony(witness, testimony) => self.world.hear_testimony(witness, testimony),
-            Fact::Question(question) => self.testify(question).await,
-            Fact::Done { track, action, outcome } => self.conclude(track, &action, &outcome),
-            Fact::Summed { sum, took } => self.summed(sum, took),
-            Fact::Recorded(recorded) => self.recorded(recorded),
-            Fact::Reload => self.reload().await,
-            Fact::Restoring(bytes) => self.world.restoring(Some(bytes)),
-            Fact::Again => self.again = !self.exits,
-            Fact::Stop => self.exit(),
+            Event::Order(request) => self.obey(request).await,
+            Event::HandedOver { request, heir, outcome } => self.handed_over(request, heir, outcome),
+            Event::Testimony(witness, testimony) => self.world.hear_testimony(witness, testimony),
+            Event::Question(question) => self.testify(question).await,
+            Event::Done { track, action, outcome } => self.conclude(track, &action, &outcome),
+            Event::Summed { sum, took } => self.summed(sum, took),
+            Event::Recorded(recorded) => self.recorded(recorded),
+            Event::Reload => self.reload().await,
+            Event::Restoring(bytes) => self.world.restoring(Some(bytes)),
+            Event::Again => self.again = !self.exits,
+            Event::Stop => self.exit(),
         }
     }
 

@@ -1,11 +1,11 @@
 //! What is counted on the way, and what is shown of it all.
 
-use super::Mind;
+use super::Reconciler;
 use crate::degraded::Code;
 use crate::metrics::{Covered, Numbers, Picture};
-use crate::run::fact::{Mark, Recorded, StoreLook};
-use crate::run::look::foreign;
-use crate::run::picture;
+use crate::run::event::{Mark, Recorded, StoreLook};
+use crate::run::observe::foreign;
+use crate::status::live;
 use e2d_core::action::{Action, Kind};
 use e2d_core::id::Revision;
 use e2d_core::lineage::Lineage;
@@ -25,7 +25,7 @@ const STUCK: Duration = Duration::from_secs(30);
 /// A peer that was heard so lately said itself that it goes: its end was not detected.
 const SAID_SO: Duration = Duration::from_millis(500);
 
-impl Mind {
+impl Reconciler {
     /// The numbers, to be raised.
     pub(super) fn count(&mut self) -> &mut Numbers {
         Arc::make_mut(&mut self.numbers)
@@ -179,20 +179,20 @@ impl Mind {
             let failure = world.failures.get(&Kind::Start).filter(|failure| failure.count >= 3 && !world.serves());
             failure.map(|failure| format!("etcd is crash-looping; last failure: {}", failure.message))
         };
-        let crash_loop = crash_loop.map(|message| format!("{message}. See {}/etcd.log", self.setting.home));
-        self.setting.degraded.set(Code::EtcdCrashLoop, crash_loop);
+        let crash_loop = crash_loop.map(|message| format!("{message}. See {}/etcd.log", self.context.home));
+        self.context.degraded.set(Code::EtcdCrashLoop, crash_loop);
         let damaged = report.lines.iter().filter_map(|line| match &line.verdict {
             Verdict::Wait(reason @ Reason::SnapshotDamaged { .. }) => Some(reason.to_string()),
             _ => None,
         });
-        self.setting.degraded.set(Code::SnapshotDamaged, damaged);
+        self.context.degraded.set(Code::SnapshotDamaged, damaged);
     }
 
     /// Shows the picture of this moment to whoever asks.
     pub(super) fn publish(&self, report: &Report) {
         self.picture.send_replace(Arc::new(Picture {
             at: Instant::now(),
-            status: picture::paint(&self.setting, &self.world, report, &self.numbers),
+            status: live::paint(&self.context, &self.world, report, &self.numbers),
             numbers: self.numbers.clone(),
             verdicts: self.speaking.clone(),
         }));
@@ -200,8 +200,8 @@ impl Mind {
 
     /// Reads certificates and keys again.
     pub(super) async fn reload(&mut self) {
-        let setting = self.setting.clone();
-        match tokio::task::spawn_blocking(move || setting.reload()).await {
+        let context = self.context.clone();
+        match tokio::task::spawn_blocking(move || context.reload()).await {
             Ok(keys) => {
                 self.talk.rekey(keys).await;
                 // The store's object may be marked with what is a former key now.

@@ -1,18 +1,17 @@
 //! The observers: our etcd, and the store. Each looks again and again and sends what it saw.
 
-use super::act::Hands;
+use super::apply::Executor;
 use super::cloud;
+use super::context::Context;
 use super::describe::{archives, chain, closed, damaged, trouble};
-use super::fact::{EtcdLook, Fact, Lifecycle, Mark, StoreLook};
-use super::setting::Setting;
-use super::{pace, record};
-use crate::admin::v1;
+use super::event::{EtcdLook, Event, Lifecycle, Mark, StoreLook};
+use super::{delta_writer, pace};
 use crate::config::store::StoreUrl;
 use crate::metrics::Drilled;
-use e2d_backup::archive::{DrillResult, Took};
+use crate::status::backups::{apart, last_drill};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::lineage;
-use e2d_core::id::{Digest, LineageId, Revision};
+use e2d_core::id::{Digest, Revision};
 use e2d_core::lifecycle::Readiness;
 use e2d_core::lineage::Lineage;
 use e2d_core::observe::{ArchiveSeen, DrillSeen, Member, Status, StoreView, Trouble, Version};
@@ -51,7 +50,7 @@ const STORE_WITHIN: Duration = Duration::from_secs(10);
 const MOST_ARCHIVES: usize = 5000;
 
 /// How the mind steers the observers.
-pub(super) struct Looks {
+pub(super) struct Observers {
     /// How often to look at the store; a change is a look at once.
     pub(super) store: watch::Sender<(Duration, u64)>,
     /// How often to look at our etcd while it serves; a change is a look at once.
@@ -77,34 +76,34 @@ pub(super) enum Stir {
 
 /// Starts the observers.
 pub(super) fn start(
-    setting: &Arc<Setting>,
-    hands: &Arc<Hands>,
-    facts: &mpsc::Sender<Fact>,
+    context: &Arc<Context>,
+    hands: &Arc<Executor>,
+    facts: &mpsc::Sender<Event>,
     tasks: &TaskTracker,
-) -> Looks {
+) -> Observers {
     let (store, pace) = watch::channel((Duration::from_millis(500), 0));
     let (etcd, stir) = watch::channel((Stir::Some, 0));
-    tasks.spawn(look_at_etcd(setting.clone(), hands.clone(), facts.clone(), stir));
-    if setting.store.is_some() {
-        tasks.spawn(look_at_store(setting.clone(), facts.clone(), pace));
+    tasks.spawn(look_at_etcd(context.clone(), hands.clone(), facts.clone(), stir));
+    if context.store.is_some() {
+        tasks.spawn(look_at_store(context.clone(), facts.clone(), pace));
     }
     let (changes, wanted) = watch::channel(None);
-    tasks.spawn(record::record(setting.clone(), hands.clone(), facts.clone(), wanted));
+    tasks.spawn(delta_writer::record(context.clone(), hands.clone(), facts.clone(), wanted));
     let (machines, doubted) = watch::channel(BTreeSet::new());
-    if let Some(program) = setting.config.health.cloud_program.clone() {
+    if let Some(program) = context.config.health.cloud_program.clone() {
         tasks.spawn(cloud::look(program, facts.clone(), doubted));
     }
     let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));
     #[cfg(feature = "ec2")]
-    super::ec2::start(setting, facts, machines.subscribe(), lifecycle.subscribe(), tasks);
-    Looks { store, etcd, changes, machines, lifecycle }
+    super::ec2::start(context, facts, machines.subscribe(), lifecycle.subscribe(), tasks);
+    Observers { store, etcd, changes, machines, lifecycle }
 }
 
-async fn look_at_store(setting: Arc<Setting>, facts: mpsc::Sender<Fact>, mut pace: watch::Receiver<(Duration, u64)>) {
-    let Some(store) = setting.store.clone() else { return };
-    let reader = Reader::new(store, setting.archive_keys.clone(), MOST_ARCHIVES);
+async fn look_at_store(context: Arc<Context>, facts: mpsc::Sender<Event>, mut pace: watch::Receiver<(Duration, u64)>) {
+    let Some(store) = context.store.clone() else { return };
+    let reader = Reader::new(store, context.archive_keys.clone(), MOST_ARCHIVES);
     let eye = Arc::new(Mutex::new(Eye { reader, told: Told::default(), listing: None }));
-    let is_metered = matches!(setting.config.site.store, StoreUrl::Bucket(_));
+    let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
     let (mut previous, mut changed_at) = (None, Instant::now());
     loop {
         // Whoever asks for another look from here on gets one: this may not show what he wants to see.
@@ -116,7 +115,7 @@ async fn look_at_store(setting: Arc<Setting>, facts: mpsc::Sender<Fact>, mut pac
             ttl = pace::listing_ttl(every, changed_at.elapsed());
             every = pace::poll_interval(every, changed_at.elapsed());
         }
-        let (eye, keyring) = (eye.clone(), setting.keyring());
+        let (eye, keyring) = (eye.clone(), context.keyring());
         let mut looking = tokio::spawn(async move { look_once(&mut *eye.lock().await, &keyring, ttl).await });
         // One look at a time: a store that hangs holds the thread that waits for it, and more would hold all there are.
         loop {
@@ -125,7 +124,7 @@ async fn look_at_store(setting: Arc<Setting>, facts: mpsc::Sender<Fact>, mut pac
                 Ok(Err(broken)) => (Err(Trouble::Unreachable(broken.to_string())), true),
                 Err(_) => (Err(Trouble::Unreachable(format!("no answer within {} s", STORE_WITHIN.as_secs()))), false),
             };
-            if facts.send(Fact::Store { asked, look: Box::new(look) }).await.is_err() {
+            if facts.send(Event::Store { asked, look: Box::new(look) }).await.is_err() {
                 return;
             }
             if is_over {
@@ -226,56 +225,6 @@ async fn look_once(eye: &mut Eye, keyring: &Keyring, ttl: Duration) -> Result<St
     Ok(StoreLook { view, verified_at, drilled, left_out, mark })
 }
 
-/// How far apart two moments are. A clock that was set back far makes that long too, and is no reason never to do a thing again.
-fn apart(one: Timestamp, other: Timestamp) -> Duration {
-    one.duration_since(other).unsigned_abs()
-}
-
-/// The last drill with an archive of a lineage.
-pub(super) fn last_drill(contents: &Contents, whose: Option<LineageId>, now: Timestamp) -> Option<Drilled> {
-    let ours = contents.archives.iter().filter(|listed| whose == Some(listed.archive.manifest.lineage));
-    let drilled = ours.filter_map(|listed| Some((&listed.archive, listed.drill.as_ref()?)));
-    let (archive, drill) = drilled.min_by_key(|(_, drill)| apart(now, drill.ended_at))?;
-    Some(Drilled { archive: archive.id, epoch: archive.manifest.epoch, drill: drill.clone() })
-}
-
-/// The same, as it is shown.
-pub(super) fn shown_drill(drilled: &Drilled, now: Timestamp) -> v1::Drill {
-    let Drilled { archive, drill, .. } = drilled;
-    let seconds = |part: fn(&Took) -> u64| match &drill.result {
-        DrillResult::Equal(took) => Some(Duration::from_millis(part(took)).as_secs_f64()),
-        DrillResult::Failed { .. } => None,
-    };
-    v1::Drill {
-        archive: archive.to_string(),
-        revision: drill.revision.0,
-        node: drill.by.to_string(),
-        age_seconds: apart(now, drill.ended_at).as_secs(),
-        fault: drill.fault().unwrap_or_default().to_owned(),
-        fetch_seconds: seconds(|took| took.fetch_ms),
-        restore_seconds: seconds(|took| took.restore_ms),
-        start_seconds: seconds(|took| took.start_ms),
-    }
-}
-
-/// What people are shown of the archives: of one cluster's, where it is known which is meant.
-pub(super) fn summary(archives: &[ArchiveSeen], whose: Option<&Lineage>) -> v1::Store {
-    let ours = || archives.iter().filter(|archive| whose.is_none_or(|lineage| archive.counts_for(lineage)));
-    let verified = || ours().filter(|archive| archive.verified);
-    let newest = verified().max_by_key(|archive| (archive.epoch, archive.revision));
-    v1::Store {
-        verified: u32::try_from(verified().count()).unwrap_or(u32::MAX),
-        archives: u32::try_from(ours().count()).unwrap_or(u32::MAX),
-        newest_epoch: newest.map_or(0, |archive| archive.epoch.0),
-        newest_revision: newest.map_or(0, |archive| archive.revision.0),
-        reaches_revision: verified()
-            .map(|archive| (archive.epoch, archive.reaches))
-            .max()
-            .map_or(0, |(_, reaches)| reaches.0),
-        ..v1::Store::default()
-    }
-}
-
 /// The mark that says whose lineage it is: a MAC of its id under the gossip key.
 pub(super) fn owner(keyring: &Keyring, lineage: &Lineage) -> String {
     Digest(keyring.owner_mac(&lineage.lineage.0.to_be_bytes())).to_string()
@@ -335,9 +284,9 @@ fn is_of(marker: &str, founder: &Child) -> bool {
 }
 
 async fn look_at_etcd(
-    setting: Arc<Setting>,
-    hands: Arc<Hands>,
-    facts: mpsc::Sender<Fact>,
+    context: Arc<Context>,
+    hands: Arc<Executor>,
+    facts: mpsc::Sender<Event>,
     mut stir: watch::Receiver<(Stir, u64)>,
 ) {
     let client = match hands.client().await {
@@ -347,15 +296,15 @@ async fn look_at_etcd(
             return;
         }
     };
-    let mut observer = Observer::new(client.clone(), setting.data_dir.clone());
-    let mut trimmed_at = setting.now();
+    let mut observer = Observer::new(client.clone(), context.data_dir.clone());
+    let mut trimmed_at = context.now();
     let mut hash = Hash::default();
     let mut stall = Stall::default();
     loop {
         // What changes during a look is a reason for the next.
         stir.mark_unchanged();
         let child = hands.child();
-        let now = setting.now();
+        let now = context.now();
         let mut serves = false;
         if let Some(child) = child {
             if now.since(trimmed_at) >= TRIM_EVERY {
@@ -366,10 +315,10 @@ async fn look_at_etcd(
             }
             let seen = observer.look(Some(&child), now, Ask { members: true, metrics: true }).await;
             let mut look = translate(&seen);
-            look.free_bytes = durable::free_bytes(&setting.data_dir).ok();
+            look.free_bytes = durable::free_bytes(&context.data_dir).ok();
             serves = look.members.is_some();
             let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
-            look.stalled = stall.poll(child.pid(), &setting.data_dir, now, serves, metrics);
+            look.stalled = stall.poll(child.pid(), &context.data_dir, now, serves, metrics);
             if child.gate() == Gate::Gated && serves {
                 let marker = client.marker().await.ok();
                 look.marker = marker.map(|value| String::from_utf8_lossy(&value.unwrap_or_default()).into_owned());
@@ -379,7 +328,7 @@ async fn look_at_etcd(
             } else {
                 hash = Hash::default();
             }
-            if facts.send(Fact::Etcd(Box::new(look))).await.is_err() {
+            if facts.send(Event::Etcd(Box::new(look))).await.is_err() {
                 return;
             }
         } else if facts.is_closed() {

@@ -10,10 +10,10 @@ mod rest;
 mod server;
 mod upkeep;
 
+use super::context::{self, Context};
 use super::describe::{chain, data, exit};
-use super::fact::{Fact, Outcome};
+use super::event::{Event, Outcome};
 use super::files;
-use super::setting::{self, Setting};
 use e2d_backup::retention::Pruner;
 use e2d_core::action::Action;
 use e2d_core::id::Revision;
@@ -47,9 +47,9 @@ const UNREADABLE_AFTER: Duration = Duration::from_mins(1);
 const KEEP: quarantine::Keep = quarantine::Keep { count: 3, age: Duration::from_hours(24 * 30) };
 
 /// The hands of one run.
-pub(super) struct Hands {
-    setting: Arc<Setting>,
-    facts: mpsc::Sender<Fact>,
+pub(super) struct Executor {
+    context: Arc<Context>,
+    facts: mpsc::Sender<Event>,
     tasks: TaskTracker,
     child: Mutex<Option<Arc<Child>>>,
     hurry: CancellationToken,
@@ -63,15 +63,15 @@ pub(super) struct Hands {
     pruner: tokio::sync::Mutex<Pruner>,
 }
 
-impl Hands {
+impl Executor {
     /// Takes up what an earlier run left: an etcd that still runs is adopted.
     pub(super) fn take_up(
-        setting: Arc<Setting>,
-        facts: mpsc::Sender<Fact>,
+        context: Arc<Context>,
+        facts: mpsc::Sender<Event>,
         tasks: TaskTracker,
     ) -> Result<Arc<Self>, FindError> {
         let hands = Arc::new(Self {
-            setting,
+            context,
             facts,
             tasks,
             child: Mutex::new(None),
@@ -81,7 +81,7 @@ impl Hands {
             fetched_bytes: AtomicU64::new(0),
             pruner: tokio::sync::Mutex::default(),
         });
-        match child::find(&hands.setting.data_dir)? {
+        match child::find(&hands.context.data_dir)? {
             Found::Running(child) => {
                 tracing::info!(pid = child.pid(), "running etcd adopted");
                 hands.compare(&child);
@@ -105,13 +105,13 @@ impl Hands {
     }
 
     /// Where facts go.
-    pub(super) fn facts(&self) -> mpsc::Sender<Fact> {
+    pub(super) fn facts(&self) -> mpsc::Sender<Event> {
         self.facts.clone()
     }
 
     /// A client of our etcd, by its own socket.
     pub(super) async fn client(&self) -> Result<Client, CallError> {
-        Client::new(Place::Unix(self.setting.home.join(socket::CLIENT)), None, None).await
+        Client::new(Place::Unix(self.context.home.join(socket::CLIENT)), None, None).await
     }
 
     /// The revision that our etcd has applied.
@@ -134,8 +134,8 @@ impl Hands {
             let is_ours = ended.cause == Cause::Killed && child.was_told_to_end();
             let cause = if is_ours { ExitCause::Stopped } else { exit(ended) };
             hands.forget(&child);
-            hands.setting.set_former(None);
-            let _ = hands.facts.send(Fact::Exited(cause)).await;
+            hands.context.set_former(None);
+            let _ = hands.facts.send(Event::Exited(cause)).await;
         });
     }
 
@@ -151,10 +151,10 @@ impl Hands {
     pub(super) fn inspect(self: &Arc<Self>) {
         let hands = self.clone();
         self.tasks.spawn(async move {
-            let mut began = hands.setting.now();
+            let mut began = hands.context.now();
             loop {
-                let now = hands.setting.now();
-                let seen = match hands.setting.programs.etcd().await {
+                let now = hands.context.now();
+                let seen = match hands.context.programs.etcd().await {
                     Ok(etcd) => hands.look(etcd.version, now.since(began) >= UNREADABLE_AFTER).await,
                     Err(error) => {
                         began = now;
@@ -163,7 +163,7 @@ impl Hands {
                 };
                 let Some(seen) = seen else { return };
                 let is_over = !matches!(seen, DataDir::Unseen(_));
-                if hands.facts.send(Fact::Data(seen)).await.is_err() || is_over {
+                if hands.facts.send(Event::Data(seen)).await.is_err() || is_over {
                     return;
                 }
                 tokio::time::sleep(LOOK_AGAIN).await;
@@ -173,8 +173,8 @@ impl Hands {
 
     /// One look at the data directory; `None` when the process ends.
     async fn look(&self, program: EtcdVersion, for_good: bool) -> Option<DataDir> {
-        let (data_dir, store) = (self.setting.data_dir.clone(), self.setting.config.site.store.clone());
-        let look = tokio::task::spawn_blocking(move || match setting::inspect(&data_dir, &store) {
+        let (data_dir, store) = (self.context.data_dir.clone(), self.context.config.site.store.clone());
+        let look = tokio::task::spawn_blocking(move || match context::inspect(&data_dir, &store) {
             Ok(contents) => data(contents, program),
             Err(error) if for_good && error.is_of_the_disk() => DataDir::Unreadable(chain(&error)),
             Err(error) => DataDir::Unseen(chain(&error)),
@@ -188,7 +188,7 @@ impl Hands {
         let world = world.clone();
         self.tasks.spawn(async move {
             let outcome = hands.carry_out(&action, &world).await;
-            let _ = hands.facts.send(Fact::Done { track, action: Box::new(action), outcome }).await;
+            let _ = hands.facts.send(Event::Done { track, action: Box::new(action), outcome }).await;
         });
     }
 
@@ -236,9 +236,9 @@ impl Hands {
     /// Tells how much of a restore is written, until nobody listens.
     async fn tell_progress(&self) {
         loop {
-            let made = e2d_etcd::restore::made_bytes(&self.setting.data_dir, None);
+            let made = e2d_etcd::restore::made_bytes(&self.context.data_dir, None);
             let bytes = self.fetched_bytes.load(Ordering::Relaxed).saturating_add(made);
-            if self.facts.send(Fact::Restoring(bytes)).await.is_err() {
+            if self.facts.send(Event::Restoring(bytes)).await.is_err() {
                 return;
             }
             tokio::time::sleep(PROGRESS_EVERY).await;
@@ -247,8 +247,8 @@ impl Hands {
 
     /// Removes what a restore that was broken off left: a plain copy of the database (S19).
     fn throw_away(&self) -> Outcome {
-        let database = self.setting.home.join(RESTORED_DATABASE);
-        let cleared = e2d_etcd::restore::clear_at(&self.setting.data_dir, None);
+        let database = self.context.home.join(RESTORED_DATABASE);
+        let cleared = e2d_etcd::restore::clear_at(&self.context.data_dir, None);
         let left = match cleared.and_then(|()| e2d_etcd::durable::remove(&database)) {
             Ok(()) => "thrown away".to_owned(),
             Err(error) => format!("left for the next start to remove: {error}"),
@@ -257,16 +257,16 @@ impl Hands {
     }
 
     async fn durable(&self, write: impl FnOnce(&camino::Utf8Path) -> std::io::Result<()> + Send + 'static) -> Outcome {
-        let home = self.setting.home.clone();
+        let home = self.context.home.clone();
         match tokio::task::spawn_blocking(move || write(&home)).await {
             Ok(Ok(())) => Outcome::Done,
-            Ok(Err(error)) => Outcome::Failed(format!("{}: {error}", self.setting.home)),
+            Ok(Err(error)) => Outcome::Failed(format!("{}: {error}", self.context.home)),
             Err(error) => Outcome::Failed(error.to_string()),
         }
     }
 
     async fn quarantine(&self, because: &str) -> Outcome {
-        let (data_dir, because) = (self.setting.data_dir.clone(), because.to_owned());
+        let (data_dir, because) = (self.context.data_dir.clone(), because.to_owned());
         let moved = tokio::task::spawn_blocking(move || {
             quarantine::put_aside(&data_dir, None, &because)?;
             // What is kept for too long may be what an operator protects.

@@ -1,11 +1,11 @@
 //! Acts on the store: the lineage object, archives, restores.
 
-use super::{Hands, RESTORED_DATABASE};
+use super::{Executor, RESTORED_DATABASE};
 use crate::admin::order::Receipt;
 use crate::restore::{Backup, BackupError};
 use crate::run::describe::{self, chain};
-use crate::run::fact::Outcome;
-use crate::run::look::owner;
+use crate::run::event::Outcome;
+use crate::run::observe::owner;
 use e2d_backup::archive::{self, Archive, ArchiveName, Compression, Manifest, SnapshotForm, Statement};
 use e2d_backup::catalogue::{Damaged, Listed};
 use e2d_backup::keys::Keys;
@@ -33,14 +33,14 @@ const BEHIND: Duration = Duration::from_secs(1);
 /// How long one part of a snapshot may take.
 const PART_WITHIN: Duration = Duration::from_secs(30);
 
-impl Hands {
+impl Executor {
     pub(super) async fn write_lineage(&self, replaces: Option<&Version>, content: &Lineage) -> Outcome {
-        let Some(store) = &self.setting.store else { return Outcome::Failed("there is no store".into()) };
+        let Some(store) = &self.context.store else { return Outcome::Failed("there is no store".into()) };
         let condition = match replaces {
             None => Condition::Absent,
             Some(version) => Condition::Matches(e2d_backup::store::Version(version.0.clone())),
         };
-        let object = content.encode(&owner(&self.setting.keyring(), content));
+        let object = content.encode(&owner(&self.context.keyring(), content));
         write_object(&**store, &object, condition).await
     }
 
@@ -59,10 +59,10 @@ impl Hands {
     }
 
     async fn try_archive(&self, world: &World) -> Result<Receipt, String> {
-        let store = self.setting.store.as_ref().ok_or("there is no store")?;
+        let store = self.context.store.as_ref().ok_or("there is no store")?;
         let (place, node) = world.state.place.zip(world.node()).ok_or("no place in any cluster")?;
         let client = self.client().await.map_err(|error| chain(&error))?;
-        let (left, damaged) = left(&**store, &self.setting.archive_keys, &place).await?;
+        let (left, damaged) = left(&**store, &self.context.archive_keys, &place).await?;
         let read_back = match left {
             Some(archive) => Some((archive.manifest.created_at, self.check(&**store, &archive, node).await)),
             None => None,
@@ -94,7 +94,7 @@ impl Hands {
             sealed: false,
             created_at: jiff::Timestamp::now(),
         };
-        let archive = write(&**store, &self.setting.archive_keys, &client, &statement).await?;
+        let archive = write(&**store, &self.context.archive_keys, &client, &statement).await?;
         self.check(&**store, &archive, node).await.map_err(|error| error.to_string())
     }
 
@@ -107,9 +107,9 @@ impl Hands {
     }
 
     async fn try_read_back(&self, archive: ArchiveId, world: &World) -> Result<(), String> {
-        let store = self.setting.store.as_ref().ok_or("there is no store")?;
+        let store = self.context.store.as_ref().ok_or("there is no store")?;
         let node = world.node().ok_or("this disk has no identity")?;
-        let contents = catalogue::read(store, &self.setting.archive_keys).await.map_err(|error| chain(&error))?;
+        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
         let listed = contents.find(archive).ok_or_else(|| format!("archive {archive} is not in the store"))?;
         match self.check(&**store, &listed.archive, node).await {
             Ok(_) => Ok(()),
@@ -131,9 +131,9 @@ impl Hands {
         let nonce = Nonce(rand::random());
         let check = archive::check(
             store,
-            &self.setting.archive_keys,
+            &self.context.archive_keys,
             archive,
-            &self.setting.home,
+            &self.context.home,
             node,
             nonce,
             jiff::Timestamp::now(),
@@ -158,14 +158,14 @@ impl Hands {
     }
 
     async fn try_restore(&self, source: &Source, launch: &Launch, world: &World) -> Result<(), String> {
-        let store: &Arc<dyn Store> = self.setting.store.as_ref().ok_or("there is no store")?;
-        let programs = self.setting.programs.restore().await.map_err(|error| chain(&error))?;
-        let contents = catalogue::read(store, &self.setting.archive_keys).await.map_err(|error| chain(&error))?;
+        let store: &Arc<dyn Store> = self.context.store.as_ref().ok_or("there is no store")?;
+        let programs = self.context.programs.restore().await.map_err(|error| chain(&error))?;
+        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
         let listed =
             contents.find(source.archive).ok_or_else(|| format!("archive {} is not in the store", source.archive))?;
-        let launch = describe::launch(&self.setting, launch).map_err(|error| chain(&error))?;
-        let database = self.setting.home.join(RESTORED_DATABASE);
-        let (keys, archive) = (&self.setting.archive_keys, &listed.archive);
+        let launch = describe::launch(&self.context, launch).map_err(|error| chain(&error))?;
+        let database = self.context.home.join(RESTORED_DATABASE);
+        let (keys, archive) = (&self.context.archive_keys, &listed.archive);
         let backup = Backup { store, keys, archive, revision: source.revision };
         let restored = backup.restore(&programs, &launch, &database, source.bump, &self.fetched_bytes).await;
         match (&restored, world.node()) {

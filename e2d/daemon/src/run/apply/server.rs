@@ -1,8 +1,8 @@
 //! Acts on etcd: its process and its membership.
 
-use super::Hands;
+use super::Executor;
 use crate::run::describe::{self, chain};
-use crate::run::fact::Outcome;
+use crate::run::event::Outcome;
 use e2d_core::action::{Launch, StopReason};
 use e2d_core::id::{ArchiveId, MemberId};
 use e2d_core::observe::{Gate, World};
@@ -22,14 +22,14 @@ const TOO_LATE: Duration = Duration::from_secs(2);
 /// How long etcd may take to hand leadership over.
 const HAND_OVER_WITHIN: Duration = Duration::from_secs(5);
 
-impl Hands {
+impl Executor {
     pub(super) async fn start(self: &Arc<Self>, launch: &Launch) -> Outcome {
         // It may have been upgraded since it was asked, and then its flags are others.
-        let etcd = match self.setting.programs.etcd().await {
+        let etcd = match self.context.programs.etcd().await {
             Ok(etcd) => etcd,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
-        let flags = match describe::launch(&self.setting, launch) {
+        let flags = match describe::launch(&self.context, launch) {
             Ok(flags) => flags,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
@@ -148,7 +148,7 @@ impl Hands {
     /// A process that was frozen must not change the members by what was right before: whoever was dead then may serve
     /// by now.
     pub(super) fn in_time(&self, planned: Moment) -> Result<(), String> {
-        let age = self.setting.now().since(planned);
+        let age = self.context.now().since(planned);
         if age <= TOO_LATE { Ok(()) } else { Err(format!("planned {} s ago: too late to be sent", age.as_secs())) }
     }
 }

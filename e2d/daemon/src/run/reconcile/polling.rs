@@ -1,6 +1,6 @@
 //! When the backup store is polled, and which actions need a fresh listing.
 
-use super::Mind;
+use super::Reconciler;
 use crate::run::pace::SETTLED_POLL;
 use e2d_core::action::Action;
 use e2d_core::id::NodeId;
@@ -12,7 +12,7 @@ use std::time::Duration;
 /// The polling interval of a member that knows no snapshot of its epoch, and so could not flush its last delta.
 const AWAITING_SNAPSHOT: Duration = Duration::from_secs(1);
 
-/// Polls are numbered by `Mind::looked`.
+/// Polls are numbered by `Reconciler::looked`.
 #[derive(Debug, Default)]
 pub(super) struct Polling {
     /// The last requested poll that succeeded.
@@ -24,7 +24,7 @@ pub(super) struct Polling {
     leads: bool,
 }
 
-impl Mind {
+impl Reconciler {
     /// Returns whether `action` must wait for a listing that started after it was planned.
     ///
     /// A terminating member stores its last delta just before it is proved gone. A restore point chosen from an

@@ -1,12 +1,12 @@
 //! What is heard of our own etcd.
 
-use super::Mind;
-use crate::run::fact::EtcdLook;
+use super::Reconciler;
+use crate::run::event::EtcdLook;
 use e2d_core::action::Kind;
 use e2d_core::observe::{ExitCause, Gate, Process, Seen};
 use e2d_core::plan::republish;
 
-impl Mind {
+impl Reconciler {
     /// It was started. Only now is it told when it ends, however soon that is.
     pub(super) fn started(&mut self, gate: Gate) {
         self.world.started(Process::Running { gate, since: self.world.now });

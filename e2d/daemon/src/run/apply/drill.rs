@@ -1,10 +1,10 @@
 //! Restores a backup for practice, and tells all nodes what came of it.
 
-use super::Hands;
+use super::Executor;
 use crate::drill::{Folder, Held, drill};
 use crate::restore::Backup;
 use crate::run::describe::chain;
-use crate::run::fact::Outcome;
+use crate::run::event::Outcome;
 use e2d_backup::archive::{Drill, DrillResult, record_drill};
 use e2d_backup::catalogue;
 use e2d_core::id::{ArchiveId, Nonce};
@@ -15,7 +15,7 @@ use std::time::Duration;
 /// How long it may take: a store that gives a byte now and then would hold it up for ever.
 const WITHIN: Duration = Duration::from_hours(6);
 
-impl Hands {
+impl Executor {
     /// Gives way to a stop at once; what was restored is removed in any case.
     pub(super) async fn drill(&self, archive: ArchiveId, world: &World) -> Outcome {
         tokio::select! {
@@ -30,16 +30,16 @@ impl Hands {
 
     /// Returns what came of it, in a sentence.
     async fn try_drill(&self, id: ArchiveId, world: &World) -> Result<String, Box<dyn Error + Send + Sync>> {
-        let store = self.setting.store.as_ref().ok_or("there is no store")?;
+        let store = self.context.store.as_ref().ok_or("there is no store")?;
         let by = world.node().ok_or("this disk has no identity")?;
-        let (etcd, programs) = (self.setting.programs.etcd().await?, self.setting.programs.restore().await?);
-        let keys = &self.setting.archive_keys;
+        let (etcd, programs) = (self.context.programs.etcd().await?, self.context.programs.restore().await?);
+        let keys = &self.context.archive_keys;
         let contents = catalogue::read(store, keys).await?;
         let listed = contents.find(id).ok_or("the archive is not in the store any more")?;
         // As of now: the cluster may have dropped what it held when this was planned.
         let (archive, revision) = (&listed.archive, contents.reaches(listed));
         let held = Held::by(&self.client().await?, revision).await?;
-        let folder = Folder::new(&self.setting.home)?;
+        let folder = Folder::new(&self.context.home)?;
         let backup = Backup { store, keys, archive, revision };
         let result = drill(backup, &etcd, &programs, Some(&held), &folder).await;
         folder.clear().await;

@@ -1,6 +1,6 @@
 //! What our database needs: whose turn it was, when it will be full, and who is told.
 
-use super::Mind;
+use super::Reconciler;
 use e2d_core::growth::Growth;
 use e2d_core::id::{MemberId, Nonce};
 use e2d_core::observe::{Defragmented, Seen};
@@ -27,7 +27,7 @@ pub(super) struct Forecast {
     is_used_up: bool,
 }
 
-impl Mind {
+impl Reconciler {
     /// Our database was measured.
     pub(super) fn learn_space(&mut self, space: Space, at: Moment) {
         self.world.etcd.space = Some(Seen { value: space, at });

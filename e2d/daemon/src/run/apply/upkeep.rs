@@ -1,8 +1,8 @@
 //! Acts on the members' databases: history is compacted, holes are given back, alarms over a quota taken back.
 
-use super::Hands;
+use super::Executor;
 use crate::run::describe::chain;
-use crate::run::fact::Outcome;
+use crate::run::event::Outcome;
 use e2d_core::id::{MemberId, Revision};
 use e2d_core::observe::{Defragmented, World};
 use e2d_core::plan::defrag;
@@ -23,7 +23,7 @@ const DEFRAGMENTED_WITHIN: Duration = Duration::from_mins(30);
 #[error("member {0} answers at {1}")]
 struct Stranger(MemberId, String);
 
-impl Hands {
+impl Executor {
     /// Drops history. That somebody dropped more already is as good.
     pub(super) async fn compact(&self, to: Revision, planned: Moment) -> Outcome {
         self.call(planned, async |client| match client.within(COMPACTED_WITHIN).compact(to).await {
@@ -90,7 +90,7 @@ impl Hands {
     /// A client of another member's etcd.
     async fn client_at(&self, url: &str) -> Result<Client, Box<dyn Error + Send + Sync>> {
         let url: Url = url.parse()?;
-        let tls = match &self.setting.certificates {
+        let tls = match &self.context.certificates {
             Some(certificates) if url.is_tls() => Some(certificates.client(url.host())?),
             _ => None,
         };

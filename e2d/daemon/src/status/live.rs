@@ -1,13 +1,14 @@
 //! What the world looks like to the people who ask.
 
 use super::advice::advice;
-use super::keys::Certificates;
-use super::setting::Setting;
-use super::{look, offline};
+use super::backups;
+use super::offline;
 use crate::admin::v1::{ClientFiles, Database, Failure, Hold, Member, Peer, StatusReply, Store};
 use crate::config::Security;
 use crate::degraded::Code;
 use crate::metrics::Numbers;
+use crate::run::context::Context;
+use crate::run::keys::Certificates;
 use camino::Utf8Path;
 use e2d_core::id::MemberId;
 use e2d_core::lineage::Recorded;
@@ -24,14 +25,14 @@ const UNFIT: &str = "a backup failed when it was restored for practice, and coun
                      the members differs (`e2d members`); `e2d snapshot verify --drill` tries the newest at once";
 
 /// The picture of one moment.
-pub(super) fn paint(setting: &Setting, world: &World, report: &Report, numbers: &Numbers) -> StatusReply {
+pub(crate) fn paint(context: &Context, world: &World, report: &Report, numbers: &Numbers) -> StatusReply {
     let status = world.status();
     let said = |wanted: fn(&Verdict) -> bool| -> Vec<String> {
         report.lines.iter().filter(|line| wanted(&line.verdict)).map(ToString::to_string).collect()
     };
     StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        etcd_version: setting.programs.known().version.to_string(),
+        etcd_version: context.programs.known().version.to_string(),
         node: world.node().map(|node| node.to_string()).unwrap_or_default(),
         name: world.name(),
         phase: lower(&world.state.phase),
@@ -49,10 +50,10 @@ pub(super) fn paint(setting: &Setting, world: &World, report: &Report, numbers: 
         lineage: world.lineage().map(offline::shown),
         members: members(world, &numbers.in_doubt),
         peers: peers(world),
-        store: store(setting, world, numbers),
+        store: store(context, world, numbers),
         acts: said(|verdict| matches!(verdict, Verdict::Act(_))),
         waits: [said(|verdict| matches!(verdict, Verdict::Wait(_))), instance_waits(world)].concat(),
-        degraded: setting.degraded.conditions(),
+        degraded: context.degraded.conditions(),
         instance: world.me.instance.clone().unwrap_or_default(),
         zone: world.me.zone.clone().unwrap_or_default(),
         failures: world
@@ -67,18 +68,18 @@ pub(super) fn paint(setting: &Setting, world: &World, report: &Report, numbers: 
         stopping: world.stopping,
         hold: world.hold.clone().map(Hold::from),
         client_url: world.me.client_url.clone(),
-        client_files: files(setting),
+        client_files: files(context),
         advice: advice(world, report)
             .into_iter()
-            .chain(setting.former())
-            .chain(setting.lacks.clone())
-            .chain(setting.degraded.messages(Code::LifecycleRuleDangerous))
+            .chain(context.former())
+            .chain(context.lacks.clone())
+            .chain(context.degraded.messages(Code::LifecycleRuleDangerous))
             .chain(numbers.drilled.as_ref().filter(|drilled| drilled.drill.fault().is_some()).map(|_| UNFIT.to_owned()))
             .collect(),
         down: false,
         age_seconds: 0,
         data: String::new(),
-        certificates: setting.certificates.as_ref().map(Certificates::shown).unwrap_or_default(),
+        certificates: context.certificates.as_ref().map(Certificates::shown).unwrap_or_default(),
         database: world.space().map(|space| Database {
             bytes: space.file_bytes,
             used_bytes: space.used_bytes,
@@ -101,8 +102,8 @@ fn instance_waits(world: &World) -> Vec<String> {
 }
 
 /// A server's certificate serves its clients too: it is issued for both.
-fn files(setting: &Setting) -> Option<ClientFiles> {
-    let Security::Keys(keys) = setting.config.network.security() else { return None };
+fn files(context: &Context) -> Option<ClientFiles> {
+    let Security::Keys(keys) = context.config.network.security() else { return None };
     let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).to_string();
     Some(ClientFiles {
         authority: absolute(&keys.ca_cert),
@@ -190,14 +191,14 @@ fn peers(world: &World) -> Vec<Peer> {
     world.peers.iter().map(shown).collect()
 }
 
-fn store(setting: &Setting, world: &World, numbers: &Numbers) -> Option<Store> {
-    let url = setting.store.as_ref()?.describe();
+fn store(context: &Context, world: &World, numbers: &Numbers) -> Option<Store> {
+    let url = context.store.as_ref()?.describe();
     let trouble = world.trouble.as_ref().map(|seen| seen.value.to_string());
     let view = world.store.as_ref().map(|seen| &seen.value);
     let archives = view.map(|view| view.archives.as_slice()).unwrap_or_default();
     // Clocks of two machines may make it negative.
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
-    let store = look::summary(archives, world.lineage());
+    let store = backups::summary(archives, world.lineage());
     let is_cut_off = changes::recording(world).is_some() && !changes::leads_on(world);
     let cut_off = || is_cut_off.then(|| "their record was cut off, and begins anew with the next archive".to_owned());
     let not_recorded = Some(numbers.not_recorded.clone()).filter(|why| !why.is_empty()).or_else(cut_off);
@@ -211,7 +212,7 @@ fn store(setting: &Setting, world: &World, numbers: &Numbers) -> Option<Store> {
         not_recorded: not_recorded.unwrap_or_default(),
         newest_age_seconds: numbers.verified_at.map(age),
         reaches_revision: store.reaches_revision.max(recorded),
-        drill: numbers.drilled.as_ref().map(|drilled| look::shown_drill(drilled, Timestamp::now())),
+        drill: numbers.drilled.as_ref().map(|drilled| backups::shown_drill(drilled, Timestamp::now())),
         ..store
     })
 }

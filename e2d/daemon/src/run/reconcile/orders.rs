@@ -3,9 +3,9 @@
 //! A removal and an archive go through the same tracks as the plan's acts, one at a time (S5): they wait
 //! for an act that is under way there, and are judged when their turn comes.
 
-use super::Mind;
+use super::Reconciler;
 use crate::admin::order::{Answer, Denial, Order, Request};
-use crate::run::fact::{Fact, Outcome};
+use crate::run::event::{Event, Outcome};
 use e2d_core::action::Action;
 use e2d_core::id::MemberId;
 use e2d_core::lineage::LineageState;
@@ -87,7 +87,7 @@ fn done(action: &Action, is_done: bool) -> Answer {
     }
 }
 
-impl Mind {
+impl Reconciler {
     /// Takes an order.
     pub(super) async fn obey(&mut self, request: Request) {
         let leaving = self.world.stopping || self.again;
@@ -136,7 +136,7 @@ impl Mind {
         let (hands, facts, planned) = (self.hands.clone(), self.hands.facts(), self.world.now);
         tokio::spawn(async move {
             let outcome = hands.hand_over(heir, planned).await;
-            let _ = facts.send(Fact::HandedOver { request, heir, outcome }).await;
+            let _ = facts.send(Event::HandedOver { request, heir, outcome }).await;
         });
     }
 

@@ -32,42 +32,42 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
 /// The setting of one run.
-pub(super) struct Setting {
+pub(crate) struct Context {
     /// What the operator said.
-    pub(super) config: Config,
+    pub(crate) config: Config,
     /// The data directory, absolute.
-    pub(super) data_dir: Utf8PathBuf,
+    pub(crate) data_dir: Utf8PathBuf,
     /// Our folder in it.
-    pub(super) home: Utf8PathBuf,
+    pub(crate) home: Utf8PathBuf,
     /// etcd and its tools, as they are installed at the moment.
-    pub(super) programs: Installed,
+    pub(crate) programs: Installed,
     /// What a person can do about a restore that is not possible here, as it was at the start.
-    pub(super) lacks: Option<String>,
+    pub(crate) lacks: Option<String>,
     /// Where backups and the lineage lie.
-    pub(super) store: Option<Arc<dyn Store>>,
+    pub(crate) store: Option<Arc<dyn Store>>,
     /// What archives are encrypted with.
-    pub(super) archive_keys: e2d_backup::keys::Keys,
+    pub(crate) archive_keys: e2d_backup::keys::Keys,
     /// This node, as it names itself.
-    pub(super) me: Me,
+    pub(crate) me: Me,
     /// What the core is told of the configuration.
-    pub(super) policy: Policy,
+    pub(crate) policy: Policy,
     /// The certificates, if there are keys.
-    pub(super) certificates: Option<Certificates>,
+    pub(crate) certificates: Option<Certificates>,
     /// Conditions that put the cluster at risk.
-    pub(super) degraded: Degraded,
+    pub(crate) degraded: Degraded,
     /// Gossip addresses from peer discovery.
-    pub(super) discovered: watch::Sender<BTreeSet<SocketAddr>>,
+    pub(crate) discovered: watch::Sender<BTreeSet<SocketAddr>>,
     /// Gossip addresses of the members in the lineage object, for when discovery is down.
-    pub(super) recorded: watch::Sender<BTreeSet<SocketAddr>>,
+    pub(crate) recorded: watch::Sender<BTreeSet<SocketAddr>>,
     keyring: RwLock<Keyring>,
     former: RwLock<Option<String>>,
     epoch: Instant,
     _lock: File,
 }
 
-impl Setting {
+impl Context {
     /// Finds the programs and the store, and makes our folder once nothing else is wrong.
-    pub(super) async fn prepare(config: Config) -> Result<Self, Failure> {
+    pub(crate) async fn prepare(config: Config) -> Result<Self, Failure> {
         let (programs, lacks) = programs(&config.site).await?;
         programs.known().takes(&config.etcd.extra).await.map_err(|error| {
             bad(error.into(), "these come from etcd-arg, and `etcd --help` lists them; nothing was changed")
@@ -118,17 +118,17 @@ impl Setting {
     }
 
     /// This process's own clock: it counts from [`Self::epoch`].
-    pub(super) fn now(&self) -> Moment {
+    pub(crate) fn now(&self) -> Moment {
         Moment::default() + self.epoch.elapsed()
     }
 
     /// What gossip is sealed with, and the lineage object marked.
-    pub(super) fn keyring(&self) -> Keyring {
+    pub(crate) fn keyring(&self) -> Keyring {
         self.keyring.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Reads certificates and keys again. What cannot be used stays as it was. Returns gossip's keys.
-    pub(super) fn reload(&self) -> Keyring {
+    pub(crate) fn reload(&self) -> Keyring {
         if let Some(certificates) = &self.certificates {
             certificates.reload();
         }
@@ -143,23 +143,23 @@ impl Setting {
     }
 
     /// What a person can do about an etcd that runs with a former setting, if ours does.
-    pub(super) fn former(&self) -> Option<String> {
+    pub(crate) fn former(&self) -> Option<String> {
         self.former.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Says so, or that it is over.
-    pub(super) fn set_former(&self, advice: Option<String>) {
+    pub(crate) fn set_former(&self, advice: Option<String>) {
         *self.former.write().unwrap_or_else(PoisonError::into_inner) = advice;
     }
 
     /// What moment 0 is.
-    pub(super) fn epoch(&self) -> Instant {
+    pub(crate) fn epoch(&self) -> Instant {
         self.epoch
     }
 }
 
 /// Looks at a data directory, in which the store may lie too.
-pub(super) fn inspect(data_dir: &Utf8Path, store: &StoreUrl) -> Result<Contents, InspectError> {
+pub(crate) fn inspect(data_dir: &Utf8Path, store: &StoreUrl) -> Result<Contents, InspectError> {
     let store = folder_of(store).and_then(|folder| camino::absolute_utf8(folder).ok());
     datadir::inspect_beside(data_dir, None, store.as_deref())
 }
@@ -249,7 +249,7 @@ fn is_taken(inside: &Utf8Path) -> bool {
     match (names.next().as_deref(), names.next().as_deref()) {
         (None | Some("member"), _) => true,
         (Some("e2d"), second) => {
-            matches!(second, None | Some("quarantine" | "restore" | super::act::SCRATCH | drill::FOLDER))
+            matches!(second, None | Some("quarantine" | "restore" | super::apply::SCRATCH | drill::FOLDER))
         }
         _ => false,
     }
@@ -311,8 +311,8 @@ fn settle(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf,
     let lock = lock(&home)?;
     // What a restore left that was cut short: copies of the database, which nobody is to find later (S19).
     let cleared = e2d_etcd::restore::clear_at(data_dir, None)
-        .and_then(|()| durable::remove(&home.join(super::act::RESTORED_DATABASE)))
-        .and_then(|()| durable::remove_tree(&home.join(super::act::SCRATCH)))
+        .and_then(|()| durable::remove(&home.join(super::apply::RESTORED_DATABASE)))
+        .and_then(|()| durable::remove_tree(&home.join(super::apply::SCRATCH)))
         .and_then(|()| durable::remove_tree(&home.join(drill::FOLDER)))
         .and_then(|()| e2d_backup::archive::clear_hidden(&home));
     cleared.map_err(|error| {

@@ -3,12 +3,13 @@
 //! It reads, and changes nothing: no lock is taken, and a store whose folder is not there is not made. What
 //! is missing or cannot be read is said in words; nothing of it is guessed.
 
-use super::describe::{chain, trouble};
-use super::files::{self, Files};
-use super::{look, setting};
+use super::backups;
 use crate::admin::v1::{Lineage, StatusReply, Store};
 use crate::config::Site;
 use crate::config::store::StoreUrl;
+use crate::run::context;
+use crate::run::describe::{chain, trouble};
+use crate::run::files::{self, Files};
 use camino::Utf8Path;
 use e2d_backup::{catalogue, lineage};
 use e2d_core::hold::Standing;
@@ -25,7 +26,7 @@ const STORE_WITHIN: Duration = Duration::from_secs(10);
 pub(crate) async fn look(site: &Site) -> Option<StatusReply> {
     let data_dir = camino::absolute_utf8(&site.data_dir).ok()?;
     let home = datadir::home(&data_dir);
-    let unmounted = super::mount::look(site).err();
+    let unmounted = crate::run::mount::look(site).err();
     if !data_dir.exists() && unmounted.is_none() {
         return None;
     }
@@ -105,7 +106,7 @@ pub(super) fn shown(object: &Object) -> Lineage {
 
 /// What the data directory holds, in a sentence.
 fn data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
-    match setting::inspect(data_dir, store) {
+    match context::inspect(data_dir, store) {
         Ok(Contents::Absent | Contents::Empty) => "no data of etcd".to_owned(),
         Ok(Contents::Member(data)) => {
             let version = data.cluster_version.map(|(major, minor)| format!(", of etcd {major}.{minor}"));
@@ -145,9 +146,9 @@ async fn store(site: &Site) -> Option<Store> {
         Ok((object, contents)) => {
             let whose = object.as_ref().map(|(object, _)| object.lineage);
             let shown_archives =
-                look::summary(&super::describe::archives(&contents), object.as_ref().map(|(object, _)| object));
+                backups::summary(&crate::run::describe::archives(&contents), object.as_ref().map(|(object, _)| object));
             let now = jiff::Timestamp::now();
-            let drill = look::last_drill(&contents, whose, now).map(|drilled| look::shown_drill(&drilled, now));
+            let drill = backups::last_drill(&contents, whose, now).map(|drilled| backups::shown_drill(&drilled, now));
             let closed = u32::try_from(contents.unreadable.len()).unwrap_or(u32::MAX);
             Store { url, lineage: object.map(|(object, _)| shown(&object)), drill, closed, ..shown_archives }
         }

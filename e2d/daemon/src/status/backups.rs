@@ -1,0 +1,61 @@
+//! Summarizes the snapshots and the latest restore drill in a backup store.
+
+use crate::admin::v1;
+use crate::metrics::Drilled;
+use e2d_backup::archive::{DrillResult, Took};
+use e2d_backup::catalogue::Contents;
+use e2d_core::id::LineageId;
+use e2d_core::lineage::Lineage;
+use e2d_core::observe::ArchiveSeen;
+use jiff::Timestamp;
+use std::time::Duration;
+
+/// How far apart two moments are. A clock that was set back far makes that long too, and is no reason never to do a thing again.
+pub(crate) fn apart(one: Timestamp, other: Timestamp) -> Duration {
+    one.duration_since(other).unsigned_abs()
+}
+
+/// The last drill with an archive of a lineage.
+pub(crate) fn last_drill(contents: &Contents, whose: Option<LineageId>, now: Timestamp) -> Option<Drilled> {
+    let ours = contents.archives.iter().filter(|listed| whose == Some(listed.archive.manifest.lineage));
+    let drilled = ours.filter_map(|listed| Some((&listed.archive, listed.drill.as_ref()?)));
+    let (archive, drill) = drilled.min_by_key(|(_, drill)| apart(now, drill.ended_at))?;
+    Some(Drilled { archive: archive.id, epoch: archive.manifest.epoch, drill: drill.clone() })
+}
+
+/// The same, as it is shown.
+pub(super) fn shown_drill(drilled: &Drilled, now: Timestamp) -> v1::Drill {
+    let Drilled { archive, drill, .. } = drilled;
+    let seconds = |part: fn(&Took) -> u64| match &drill.result {
+        DrillResult::Equal(took) => Some(Duration::from_millis(part(took)).as_secs_f64()),
+        DrillResult::Failed { .. } => None,
+    };
+    v1::Drill {
+        archive: archive.to_string(),
+        revision: drill.revision.0,
+        node: drill.by.to_string(),
+        age_seconds: apart(now, drill.ended_at).as_secs(),
+        fault: drill.fault().unwrap_or_default().to_owned(),
+        fetch_seconds: seconds(|took| took.fetch_ms),
+        restore_seconds: seconds(|took| took.restore_ms),
+        start_seconds: seconds(|took| took.start_ms),
+    }
+}
+
+/// What people are shown of the archives: of one cluster's, where it is known which is meant.
+pub(super) fn summary(archives: &[ArchiveSeen], whose: Option<&Lineage>) -> v1::Store {
+    let ours = || archives.iter().filter(|archive| whose.is_none_or(|lineage| archive.counts_for(lineage)));
+    let verified = || ours().filter(|archive| archive.verified);
+    let newest = verified().max_by_key(|archive| (archive.epoch, archive.revision));
+    v1::Store {
+        verified: u32::try_from(verified().count()).unwrap_or(u32::MAX),
+        archives: u32::try_from(ours().count()).unwrap_or(u32::MAX),
+        newest_epoch: newest.map_or(0, |archive| archive.epoch.0),
+        newest_revision: newest.map_or(0, |archive| archive.revision.0),
+        reaches_revision: verified()
+            .map(|archive| (archive.epoch, archive.reaches))
+            .max()
+            .map_or(0, |(_, reaches)| reaches.0),
+        ..v1::Store::default()
+    }
+}
