@@ -3,7 +3,7 @@
 //! An error is printed once, with its chain of sources and its hint, to standard error.
 
 use std::error::Error;
-use std::fmt::Write as _;
+use std::fmt::{self, Write as _};
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
@@ -59,6 +59,25 @@ pub struct Complaint {
     pub hint: Option<String>,
 }
 
+/// An error with a reason code in front of its message.
+#[derive(Debug)]
+struct Coded {
+    code: String,
+    error: Box<dyn Error + Send + Sync>,
+}
+
+impl fmt::Display for Coded {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.code, self.error)
+    }
+}
+
+impl Error for Coded {
+    fn source(&self) -> Option<&(dyn Error + 'static)> {
+        self.error.source()
+    }
+}
+
 impl Failure {
     /// It failed (1), and there is no advice.
     pub fn failed(error: impl Error + Send + Sync + 'static) -> Self {
@@ -79,6 +98,17 @@ impl Failure {
     #[must_use]
     pub fn boxed(exit: Exit, error: Box<dyn Error + Send + Sync>, hint: Option<String>) -> Self {
         Self::Other { exit, complaints: vec![Complaint { error, hint }] }
+    }
+
+    /// Attaches a stable reason code, printed as `error: Code: message`. An earlier, more specific code is kept.
+    #[must_use]
+    pub fn reason(self, code: impl fmt::Display) -> Self {
+        let Self::Other { exit, complaints } = self else { return self };
+        let attach = |Complaint { error, hint }| {
+            let error = if error.is::<Coded>() { error } else { Box::new(Coded { code: code.to_string(), error }) };
+            Complaint { error, hint }
+        };
+        Self::Other { exit, complaints: complaints.into_iter().map(attach).collect() }
     }
 
     /// The exit code.
@@ -112,10 +142,8 @@ impl Failure {
 /// One error, its sources and its hint, each on lines of its own.
 fn complain(text: &mut String, error: &dyn Error, hint: Option<&str>) {
     let _ = writeln!(text, "error: {error}");
-    let mut source = error.source();
-    while let Some(cause) = source {
+    for cause in e2d_support::error::sources(error) {
         let _ = writeln!(text, "  because: {cause}");
-        source = cause.source();
     }
     if let Some(hint) = hint {
         let _ = writeln!(text, "hint: {hint}");

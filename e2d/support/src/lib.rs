@@ -1,0 +1,3 @@
+//! Small operating system and error helpers that several crates need.
+
+pub mod error;
