@@ -4,6 +4,7 @@
 //! them run, so that one run shows everything. The cheap ones come first.
 
 mod arrows;
+mod codes;
 mod linters;
 mod modules;
 mod promises;
@@ -72,6 +73,7 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     judge("modules", Ok(modules::check(&tree)));
     judge("words", Ok(words::check(&tree)));
     judge("promises", Ok(promises::check(&tree)));
+    judge("reason codes", Ok(codes::check(&tree)));
     judge("test tiers", Ok(tiers::check(&tree)));
     judge("shellcheck", linters::shellcheck(workspace, &tree));
     judge("cfn-lint", linters::cfn_lint(workspace, &tree));

@@ -8,10 +8,12 @@ use anyhow::Result;
 use std::process::{Command, ExitCode};
 
 /// Files that our own programs write, and the program and arguments that print each. A test of the program says when one is old.
-const GENERATED: [(&str, [&str; 3]); 5] = [
+const GENERATED: [(&str, [&str; 3]); 7] = [
     ("docs/reference/configuration.md", ["e2d", "generate", "reference"]),
     ("docs/reference/e2d.toml", ["e2d", "generate", "config"]),
     ("docs/metrics.md", ["e2d", "generate", "metrics"]),
+    ("docs/reference/e2d.md", ["e2d", "generate", "cli"]),
+    ("docs/reference/control-plane.md", ["control-plane", "generate", "cli"]),
     ("docs/reference/clusters.md", ["control-plane", "config", "reference"]),
     ("docs/reference/clusters.schema.json", ["control-plane", "config", "schema"]),
 ];
