@@ -1,5 +1,4 @@
-//! What tests on real processes share: waiting, finding the real parts, machines on a network of
-//! their own, processes that can be killed and frozen, and a gate on what they logged.
+//! Helpers for tests on real processes: polling, binary lookup, network namespaces, signals and log checks.
 //!
 //! A test has this shape:
 //!
@@ -22,9 +21,7 @@
 //! }
 //! ```
 //!
-//! Nothing here knows what e2d should do: the promises are stated by the tests. Nothing here touches
-//! the machine's own network, and nothing here skips: what cannot run is an error that names what is
-//! missing.
+//! The kit never touches the host's network and never skips a test: a missing prerequisite is an error.
 
 mod log_gate;
 mod parts;

@@ -1,9 +1,7 @@
-//! Holds what e2d logged against what a test expects: a WARN or an ERROR that the test did not
-//! announce fails it, however well the story ended.
+//! Fails a test if e2d logged a WARN or ERROR that the test did not allow.
 //!
-//! Reads JSON lines as `tracing-subscriber` writes them. Messages are constant, so that they can be
-//! announced; what varies is in their fields. Lines of other programs in the same file, etcd's among
-//! them, are left alone, but a Rust panic never is.
+//! Reads the JSON lines of `tracing-subscriber`. A line is identified by its reason code or its constant message.
+//! Output of other processes, such as etcd, is ignored; a Rust panic always fails the test.
 
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -49,6 +47,7 @@ impl fmt::Display for Complaint {
 struct Line {
     level: String,
     message: Option<String>,
+    reason: Option<String>,
     #[serde(default)]
     fields: Fields,
 }
@@ -56,6 +55,7 @@ struct Line {
 #[derive(Default, Deserialize)]
 struct Fields {
     message: Option<String>,
+    reason: Option<String>,
 }
 
 impl LogGate {
@@ -65,7 +65,7 @@ impl LogGate {
         Self::default()
     }
 
-    /// Announces a message: exactly `message`, at any level, any number of times, also never.
+    /// Allows any number of lines whose reason code or whole message equals `message`.
     ///
     /// `because` is for the reader of the test.
     #[must_use]
@@ -97,8 +97,8 @@ impl LogGate {
     pub fn scan(&self, file: &Utf8Path, text: &str) -> Vec<Complaint> {
         let mut complaints: Vec<Complaint> = Vec::new();
         for (index, line) in text.lines().enumerate() {
-            let Some((level, message)) = severe(line) else { continue };
-            if self.allowed.contains_key(&message) {
+            let Some((level, message, reason)) = severe(line) else { continue };
+            if self.allowed.contains_key(&message) || reason.is_some_and(|code| self.allowed.contains_key(&code)) {
                 continue;
             }
             if let Some(known) = complaints.iter_mut().find(|known| known.message == message && known.level == level) {
@@ -112,16 +112,17 @@ impl LogGate {
     }
 }
 
-/// The level and the message of a line that must be announced.
-fn severe(line: &str) -> Option<(String, String)> {
+/// Returns the level, message and reason code of a warning, error or panic.
+fn severe(line: &str) -> Option<(String, String, Option<String>)> {
     if line.starts_with("thread '") && line.contains("panicked at") {
-        return Some(("PANIC".into(), line.into()));
+        return Some(("PANIC".into(), line.into(), None));
     }
     let parsed: Line = serde_json::from_str(line).ok()?;
     if parsed.level != "WARN" && parsed.level != "ERROR" {
         return None;
     }
-    Some((parsed.level, parsed.message.or(parsed.fields.message).unwrap_or_default()))
+    let message = parsed.message.or(parsed.fields.message).unwrap_or_default();
+    Some((parsed.level, message, parsed.reason.or(parsed.fields.reason)))
 }
 
 #[cfg(test)]
@@ -151,6 +152,13 @@ plain text with ERROR in it
         assert_eq!(complaints.iter().map(|c| c.message.as_str()).collect::<Vec<_>>(), ["no archive can be read"]);
         // Announcing is by the whole message: a part of it says nothing.
         assert_eq!(LogGate::new().allow("peer", "").scan("n1.log".into(), LOG).len(), 2);
+    }
+
+    #[test]
+    fn a_line_is_allowed_by_its_reason_code() {
+        let line = r#"{"level":"WARN","message":"degraded","reason":"EtcdCrashLoop"}"#;
+        let complaints = |code| LogGate::new().allow(code, "").scan("n1.log".into(), line).len();
+        assert_eq!((complaints("EtcdCrashLoop"), complaints("SnapshotDamaged")), (0, 1));
     }
 
     #[test]

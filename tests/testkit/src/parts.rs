@@ -1,7 +1,7 @@
-//! Finds the real programs that tests run: etcd of every supported version, and e2d itself.
+//! Locates the binaries that tests run.
 //!
-//! It only looks. `cargo xtask parts` installs, and `cargo xtask test` says where by the variables
-//! named here; a test started by plain `cargo test` finds the same folders by their defaults.
+//! `cargo xtask parts` installs them, and `cargo xtask test` passes their paths in environment variables. Plain `cargo
+//! test` uses the default locations.
 
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};

@@ -1,7 +1,7 @@
-//! One real process of a test: its log, its death, its freezing.
+//! A child process that a test can signal, freeze and read the log of.
 //!
-//! It ends with the value: killed at once, and reaped. It stays in the process group of its test, so
-//! that a runner which gives up on the test ends it too. It is never restarted here.
+//! It is killed and reaped on drop, and never restarted. It stays in the test's process group, so a test timeout kills
+//! it too.
 
 use crate::wait::wait_for;
 use anyhow::{Context, Result, ensure};

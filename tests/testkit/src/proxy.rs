@@ -1,7 +1,7 @@
-//! A proxy in front of a real HTTP server, which spoils what it is told to.
+//! A fault-injecting HTTP proxy.
 //!
-//! What it lets through goes through as it is, the `Host` included, so that signatures stay good. A request that has arrived whole
-//! goes its way whatever becomes of its sender, as on any line: it may reach the server long after that died.
+//! Requests are forwarded unchanged, including `Host`, so signatures stay valid. As on a real network, a fully received
+//! request may reach the server after its sender has died.
 
 use crate::Namespace;
 use anyhow::{Context as _, Result, bail};

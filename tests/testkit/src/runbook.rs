@@ -1,4 +1,4 @@
-//! What a runbook tells its reader to type.
+//! Extracts shell commands from a Markdown page.
 
 /// The commands of a runbook, block by block.
 #[must_use]

@@ -1,7 +1,8 @@
-//! Real S3 servers, each for what it does rightly.
+//! S3-compatible servers for tests.
 //!
-//! [`S3Server::versitygw`] keeps conditions in races and checks signatures and checksums; it knows no lifecycle rules.
-//! [`S3Server::moto`] knows those and much else of AWS, takes any signature, and lets a second writer in now and then.
+//! [`S3Server::versitygw`] enforces conditional writes under races and verifies signatures and checksums, but has no
+//! lifecycle rules. [`S3Server::moto`] has those and other AWS services, but accepts any signature and can lose a
+//! conditional-write race.
 
 use crate::{Namespace, Parts, Process, Scratch, wait_for};
 use anyhow::{Context, Result, ensure};

@@ -1,8 +1,7 @@
-//! One test's folder: data directories and logs, kept when the test fails.
+//! A test's temporary directory, kept on failure.
 //!
-//! A test that succeeds ends with [`Scratch::passed`], which first holds the logs against the
-//! [`LogGate`]; without that call, by a panic or an early return, the folder stays and its path is
-//! printed.
+//! [`Scratch::passed`] checks the logs against the [`LogGate`] and deletes the directory. After a panic or early
+//! return, the directory stays and its path is printed.
 
 use crate::{LogGate, Process};
 use anyhow::Result;

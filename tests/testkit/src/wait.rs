@@ -1,7 +1,6 @@
-//! Waiting for a predicate, with a deadline and a status.
+//! Polls a condition until a deadline.
 //!
-//! This is the only place in which a test may let time pass. A wait that fails says what it waited
-//! for, how long, and what it saw last, so that the reader need not run the test again to find out.
+//! A timeout reports the condition, the time waited and the last observed state.
 
 use anyhow::{Result, anyhow};
 use std::fmt::Display;

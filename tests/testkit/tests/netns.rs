@@ -1,7 +1,6 @@
-//! The network of a test, on the real kernel: what reaches whom, what is cut, and what is left behind.
+//! Tests connectivity, partitions and cleanup of network namespaces. Needs root, `ip` and `nft`.
 //!
-//! Needs root, `ip` and `nft`. That a packet was dropped is seen without waiting for it: a later
-//! packet on the same way arrives first.
+//! A dropped packet is detected without a timeout: a later packet on the same path arrives first.
 
 use anyhow::{Result, ensure};
 use e2d_testkit::{Network, Scratch, wait_for};

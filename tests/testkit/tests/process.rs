@@ -1,4 +1,4 @@
-//! Real processes under the test kit: killed, frozen, logged, and never left behind.
+//! Tests killing, freezing, logging and cleanup of child processes.
 
 use anyhow::{Context, Result, bail};
 use e2d_testkit::{LogGate, Process, Scratch, wait_for};
