@@ -1,4 +1,4 @@
-//! T5: a full backup; what does it take, and what do clients notice of it?
+//! T5: the cost of a snapshot, and its effect on client latency.
 
 use crate::data::{self, Data};
 use crate::machines::Programs;
@@ -34,18 +34,18 @@ const PART_OF_AN_HOUR: Duration = Duration::from_mins(1);
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = format!(
-        "One node with a folder as its store, under {} small writes a second. By hand: etcdctl snapshot save into a file, \
-         then zstd -1. e2d: `e2d snapshot save`, until the archive is in the store; what it takes to read it back and to \
-         walk through it, which only e2d does, stands beside it. Both take turns. Processor time is that of e2d, or of \
-         etcdctl and zstd, without etcd's. Put p99 is that of the writes meanwhile, and of {} s before. What is uploaded in \
-         an hour is one archive and what is recorded at 100 writes of 5 kB a second, reckoned from {} s.",
+        "Snapshot: one node with a directory store, under {} small writes a second. Runs alternate \
+        between etcdctl snapshot save followed by zstd -1, and `e2d snapshot save` until the upload \
+        completes. Read-back verification, which only e2d does, is listed separately. CPU time excludes \
+        etcd. Put p99 covers the snapshot, or the {} s before it. The hourly upload is one snapshot plus \
+        the deltas of 100 writes of 5 kB a second, extrapolated from {} s.",
         1000 / EVERY.as_millis(),
         SETTLED.as_secs(),
         PART_OF_AN_HOUR.as_secs()
     );
-    record.goal = "≤ 1.1 × by hand in wall and processor time; ≤ 64 MB at any size; put p99 meanwhile ≤ 1.2 ×".into();
+    record.goal = "≤ 1.1 × by hand in wall and CPU time; ≤ 64 MB at any size; put p99 during a snapshot ≤ 1.2 ×".into();
     record.data_set = format!("{} MB and {} MB of {}", SIZES[0], SIZES[1], data::ABOUT);
-    record.checked = "the archive was read back, and has all keys and the revision from before it".into();
+    record.checked = "the snapshot is read back and contains all earlier keys and revisions".into();
     for megabytes in SIZES {
         Box::pin(size(run, record, megabytes)).await?;
     }
@@ -62,7 +62,7 @@ struct Way {
 impl Way {
     fn new(name: &str) -> Self {
         let series = |what: &str, unit| Series::new(&format!("{name}: {what}"), unit);
-        Self { wall: series("wall", "s"), processor: series("processor", "s"), writes: series("put p99", "ms") }
+        Self { wall: series("wall", "s"), processor: series("CPU", "s"), writes: series("put p99", "ms") }
     }
 
     fn add(&mut self, cost: Cost) {
@@ -86,7 +86,7 @@ async fn size(run: &Run, record: &mut Record, megabytes: u64) -> Result<()> {
     let address = cluster.machines.address(1);
     let data = Data::write(&address, megabytes).await?;
     run.say(&format!("{megabytes} MB are there"));
-    let mut by_hand = Way::new(&format!("by hand, {megabytes} MB (floor)"));
+    let mut by_hand = Way::new(&format!("by hand, {megabytes} MB (baseline)"));
     let mut own = Way::new(&format!("e2d, {megabytes} MB"));
     let mut verified = Way::new(&format!("e2d with read-back, {megabytes} MB"));
     let mut quiet = Series::new(&format!("no backup, {megabytes} MB: put p99"), "ms");
@@ -128,7 +128,7 @@ async fn size(run: &Run, record: &mut Record, megabytes: u64) -> Result<()> {
         record.verdicts.push(Verdict::at_most(&format!("{megabytes} MB: {what}"), measured, bound, unit));
     };
     verdict("wall ≤ 1.1 × by hand", times(&own.wall, &by_hand.wall), GOAL_COST, "×");
-    verdict("processor ≤ 1.1 × by hand", times(&own.processor, &by_hand.processor), GOAL_COST, "×");
+    verdict("CPU ≤ 1.1 × by hand", times(&own.processor, &by_hand.processor), GOAL_COST, "×");
     verdict("memory ≤ 64 MB", memory.worst(), GOAL_MEMORY_MB, "MB");
     verdict("put p99 ≤ 1.2 × without a backup", times(&own.writes, &quiet), GOAL_WRITES, "×");
     record.series.extend([by_hand.wall, own.wall, verified.wall, by_hand.processor, own.processor, verified.processor]);

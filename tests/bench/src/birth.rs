@@ -1,4 +1,4 @@
-//! T1: three empty nodes are started; how long until the first linearizable write?
+//! T1: time from starting three empty nodes to the first write.
 
 use crate::member;
 use crate::patience::until;
@@ -23,16 +23,16 @@ enum Kind {
 }
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
-    record.what = "From the start of three processes with empty disks to the first acknowledged write, tried without \
-                   pause through all three. e2d with a folder as its store, e2d without a store (vows), and plain \
-                   etcd with a static list of members take turns; each pair begins with another one."
+    record.what = "Bootstrap: time from starting three nodes with empty disks to the first acknowledged write, \
+        retried continuously on all three. Runs alternate between e2d with a directory store, e2d \
+        without a store, and plain etcd with a static member list."
         .into();
-    record.goal = "≤ floor + 0.5 s".into();
+    record.goal = "≤ baseline + 0.5 s".into();
     record.data_set = "empty".into();
-    record.checked = "three voters of one cluster with one leader, and the write is there through each of them".into();
+    record.checked = "one cluster with three voters and one leader; the write is readable on every member".into();
     let pairs = run.runs.unwrap_or(PAIRS);
-    let mut floor = Series::new("plain etcd, static (floor)", "s");
-    let mut folder = Series::new("e2d, store in a folder", "s");
+    let mut floor = Series::new("plain etcd, static (baseline)", "s");
+    let mut folder = Series::new("e2d, directory store", "s");
     let mut vows = Series::new("e2d, no store", "s");
     let mut kinds = [Kind::Plain, Kind::Supervised(Store::Folder), Kind::Supervised(Store::Nowhere)];
     for pair in 1..=pairs {
@@ -51,7 +51,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         kinds.rotate_left(1);
         let last = |series: &Series| series.samples.last().map_or(0.0, |sample| sample.value);
         run.say(&format!(
-            "{pair}/{pairs}: floor {:.3} s, e2d {:.3} s, without a store {:.3} s",
+            "{pair}/{pairs}: baseline {:.3} s, e2d {:.3} s, without a store {:.3} s",
             last(&floor),
             last(&folder),
             last(&vows)
@@ -64,13 +64,13 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     Ok(())
 }
 
-/// Holds the median against the floor's.
+/// Holds the median against baseline.
 fn against(floor: &Series, series: &Series) -> Verdict {
     let added = series.median().zip(floor.median()).map(|(own, floor)| own - floor);
-    let mut verdict = Verdict::at_most(&format!("{}: median ≤ the floor's + 0.5 s", series.name), added, MAY_ADD, "s");
-    if let (Some(added), Some(own), Some(floor)) = (added, series.p95(), floor.p95()) {
+    let mut verdict = Verdict::at_most(&format!("{}: median ≤ baseline + 0.5 s", series.name), added, MAY_ADD, "s");
+    if let (Some(added), Some(own), Some(baseline)) = (added, series.p95(), floor.p95()) {
         verdict.measured =
-            format!("floor {} {} s (p95: {} s)", sign(added), figures(added.abs()), figures(own - floor));
+            format!("baseline {} {} s (p95: {} s)", sign(added), figures(added.abs()), figures(own - floor));
     }
     verdict
 }

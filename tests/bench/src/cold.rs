@@ -1,4 +1,4 @@
-//! T6: every machine and disk is gone; how long until the cluster is back from the store?
+//! T6: time to restore a cluster from the backup store after losing all disks.
 
 use crate::data::{self, Data};
 use crate::member;
@@ -27,11 +27,10 @@ const GOAL_VOTERS: f64 = 25.0;
 const CHANGED: &str = "bench/changes/";
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
-    record.what = "From the start of e2d on three empty machines to the first acknowledged write, tried without pause \
-                   through all of them, and to three voters. By hand: on three machines at once zstd -d, etcdutl snapshot \
-                   restore with the same flags, and the start of etcd, each when the one before is done. Both take turns, and \
-                   restore the same archive, from a folder. Then the same with a million changes that were recorded after \
-                   the archive, which only e2d has."
+    record.what = "Restore: time from starting e2d on three empty machines to the first acknowledged write, retried \
+        continuously on all three, and to three voters. The baseline runs zstd -d, etcdutl snapshot \
+        restore with the same flags, and etcd, on three machines in parallel. Runs alternate and restore \
+        the same snapshot from a directory. One e2d case also replays a million changes from deltas."
         .into();
     record.goal = "≤ 15 s / ≤ 25 s per GB, and at 256 MB no slower than by hand".into();
     record.data_set = format!(
@@ -40,7 +39,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         SIZES[1].0,
         data::ABOUT
     );
-    record.checked = "three voters of one cluster with one leader, and every object and every change is there".into();
+    record.checked = "one cluster with three voters and one leader; all objects and changes are present".into();
     for (megabytes, runs) in SIZES {
         Box::pin(size(run, record, megabytes, run.runs.unwrap_or(runs))).await?;
     }
@@ -49,7 +48,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 
 async fn size(run: &Run, record: &mut Record, megabytes: u64, runs: usize) -> Result<()> {
     let mut before = Before::new(run, megabytes).await?;
-    let mut by_hand = Times::new(&format!("by hand, {megabytes} MB (floor)"));
+    let mut by_hand = Times::new(&format!("by hand, {megabytes} MB (baseline)"));
     let mut own = Times::new(&format!("e2d, {megabytes} MB"));
     for turn in 1..=runs {
         for is_ours in [turn % 2 == 0, turn % 2 != 0] {

@@ -1,8 +1,7 @@
-//! A keyspace as Kubernetes fills it.
+//! Generates a Kubernetes-like keyspace.
 //!
-//! An object is text that all others have as well, with names, ids, digests and a certificate that none has: it
-//! compresses to a fifth, as backups of real clusters do. What an object is follows from its number, so that every byte
-//! that comes back is held against what was written.
+//! Objects share a template and differ in names, IDs, digests and a certificate, so they compress 5:1 like real
+//! backups. Each is derived from its number, so restored data can be verified byte for byte.
 
 use crate::member;
 use crate::patience::{PATIENCE, until};
@@ -14,7 +13,7 @@ use std::sync::LazyLock;
 use tokio::task::JoinSet;
 
 /// What the data set is, for a record.
-pub(crate) const ABOUT: &str = "objects of 5 kB as Kubernetes keeps them, which zstd -1 makes a fifth of";
+pub(crate) const ABOUT: &str = "Kubernetes-like 5 kB objects that compress 5:1 with zstd -1";
 /// An object: `%` stands for 16 digits that no other object has, `#` for one of 500 numbers.
 const TEMPLATE: &str = include_str!("../data/object.json");
 const FOLDER: &str = "/registry/pods/";

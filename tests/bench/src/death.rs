@@ -1,4 +1,4 @@
-//! T4: every machine and disk goes at one random moment; how many seconds of acknowledged writes are lost?
+//! T4: RPO when all machines and disks fail at a random time.
 
 use crate::data::{self, noise};
 use crate::member;
@@ -29,20 +29,18 @@ const FOLDER: &str = "bench/lives/";
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = format!(
-        "A client begins a numbered write every {} ms. At a random moment within {} s all machines lose power and disk at \
-         once; empty machines take their places and restore from the store. Lost is the time from the newest acknowledged \
-         write that came back to the newest of all. The clock of a life starts when its first archive is verified, some \
-         seconds after its birth: what is written before has no backup yet. And the same after `e2d pause --yes`, and \
-         `e2d resume` on the empty machines.",
+        "RPO: a client writes every {} ms. At a random time within {} s all machines and disks fail, and \
+        empty machines restore from the backup store. The loss is the time between the last restored \
+        write and the last acknowledged one. Each run starts once the first snapshot is verified, a few \
+        seconds after bootstrap; until then there is no backup. The pause case runs `e2d pause --yes` \
+        first, and `e2d resume` on the empty machines.",
         EVERY.as_millis(),
         WITHIN.as_secs()
     );
     record.goal = "≤ 2 s of writes at p99 of 200 deaths; 0 after a pause".into();
-    record.data_set = "three nodes, empty but for the writes".into();
+    record.data_set = "three nodes, initially empty".into();
     record.checked =
-        "no write is missing below the newest that came back, what earlier lives had kept is still there, \
-                      and no revision went back"
-            .into();
+        "restored writes have no gaps, data from earlier runs is intact, and the revision never decreases".into();
     let deaths = run.runs.map_or(DEATHS, |runs| (runs, runs.div_ceil(4)));
     let mut all = Series::new("lost, all deaths", "s");
     for (store, count, name) in [(Store::Folder, deaths.0, "a folder"), (Store::Bucket, deaths.1, "a bucket")] {

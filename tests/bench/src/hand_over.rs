@@ -1,4 +1,4 @@
-//! T8: leadership is handed over as planned; for how long is nothing acknowledged?
+//! T8: write pause during a graceful leadership transfer.
 
 use crate::data;
 use crate::machines::MEMBERS;
@@ -29,14 +29,13 @@ enum By {
 }
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
-    record.what =
-        "The longest time between two acknowledgements, seen by a client that begins a small write every 5 ms \
-                   through a member that does not lead, from 2 s before to 2 s after. The leader's e2d is told to stop \
-                   (SIGTERM), or to step down. The floor is move-leader on plain etcd."
-            .into();
+    record.what = "Leadership transfer: the longest gap between acknowledgements for a client that writes to a \
+        follower every 5 ms, from 2 s before the transfer to 2 s after. The leader's e2d receives \
+        SIGTERM or `e2d step-down`. The baseline is move-leader on plain etcd."
+        .into();
     record.goal = "≤ 200 ms".into();
-    record.data_set = "empty but for the writes".into();
-    record.checked = "every acknowledged write is there, another member leads, and e2d ended with exit code 0".into();
+    record.data_set = "initially empty".into();
+    record.checked = "all acknowledged writes are present, the leader has changed, and e2d exits with code 0".into();
     let runs = run.runs.unwrap_or(RUNS);
     Box::pin(floor(run, record, runs)).await?;
     for (by, name) in [(By::Sigterm, "e2d, SIGTERM"), (By::StepDown, "e2d step-down")] {
@@ -46,7 +45,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 }
 
 async fn floor(run: &Run, record: &mut Record, runs: usize) -> Result<()> {
-    let mut series = Series::new("plain etcd, move-leader (floor)", "ms");
+    let mut series = Series::new("plain etcd, move-leader (baseline)", "ms");
     let mut cluster = Plain::new(&run.network, &run.programs)?;
     cluster.start_all()?;
     for turn in 1..=runs {

@@ -1,4 +1,4 @@
-//! The machine and the versions that a number belongs to.
+//! Records the hardware and software versions of a measurement.
 
 use crate::machines::Programs;
 use anyhow::{Context, Result};

@@ -1,4 +1,4 @@
-//! T9: a cluster at rest; what does each e2d take?
+//! T9: CPU and memory use of e2d in an idle cluster.
 
 use crate::machines::{MEMBERS, Machines};
 use crate::patience::{rest, until};
@@ -24,16 +24,16 @@ const CORE_PERCENT: f64 = 0.3;
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = format!(
-        "Three nodes with a folder as their store and no clients. After {} s of rest, {} s are measured: processor time \
-         and resident memory of each e2d process alone, from /proc. etcd's own share stands beside it, under e2d and \
-         left to itself for {} s. --runs has no effect.",
+        "Idle overhead: three nodes with a directory store and no clients. After a {} s warm-up, the CPU \
+        time and resident memory of each e2d process are read from /proc over {} s. etcd's CPU use is \
+        listed under e2d and, over {} s, without it. --runs has no effect.",
         SETTLE.as_secs(),
         SPAN.as_secs(),
         SPAN_PLAIN.as_secs()
     );
     record.goal = "≤ 30 MB resident, ≤ 0.3 % of a core".into();
     record.data_set = "empty".into();
-    record.checked = "the cluster is whole before and after, under the same leader and with the same processes".into();
+    record.checked = "the cluster is healthy before and after, with the same leader and processes".into();
     let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
     cluster.start_all()?;
     let before = cluster.whole(&MEMBERS).await?;

@@ -1,7 +1,7 @@
-//! Four machines on a network of their own, with one cluster on them at a time.
+//! Four network namespaces that host one cluster at a time.
 //!
-//! A cluster is e2d's ([`crate::supervised`]) or plain etcd, started by hand ([`crate::plain`]). It
-//! ends with its value: everything that runs on its machines is killed and its folder removed.
+//! The cluster runs under e2d ([`crate::supervised`]) or as plain etcd ([`crate::plain`]). Dropping it kills its
+//! processes and deletes its data.
 
 use crate::stop;
 use anyhow::{Result, ensure};

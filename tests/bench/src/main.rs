@@ -1,7 +1,6 @@
-//! Benchmarks of real clusters. `cargo xtask bench` builds what they take and starts this.
+//! Benchmarks of real clusters, started by `cargo xtask bench`.
 //!
-//! Nothing here is a test: a number that misses its goal is recorded as missed. What fails a run is a
-//! safety check, and such a run has no speed.
+//! A missed goal is recorded, not an error. Only a failed safety check fails a run, and it invalidates the timings.
 
 mod backup;
 mod birth;
@@ -56,7 +55,7 @@ struct Arguments {
     record: Option<Utf8PathBuf>,
 }
 
-/// A number of `docs/promises.md`.
+/// A benchmark, as numbered in `docs/benchmarks.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Name {
     #[value(name = "T1")]

@@ -1,6 +1,4 @@
-//! A cluster through etcd's own eyes: writing, and asking who its members are.
-//!
-//! Both kinds of cluster are asked by the same calls, from the hub of the network.
+//! Writes keys and lists members through the etcd API, in the same way for e2d and the baseline.
 
 use crate::data::noise;
 use crate::patience::{PATIENCE, PAUSE};

@@ -1,4 +1,4 @@
-//! T3: a machine of three dies or is cut off; how long until both others hold it dead?
+//! T3: time until both peers detect a killed or partitioned node.
 
 use crate::machines::MEMBERS;
 use crate::member::Whole;
@@ -28,19 +28,19 @@ enum End {
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = format!(
-        "From kill -9 of a machine's e2d and etcd, or from cutting it off the network, to the moment at which the local \
-         sockets of both others show it dead. Default settings, no loss; victims take turns. And {HOURS} simulated hours \
-         of three nodes with 10 % loss, freezes of 5 s, and removal after 10 s of silence."
+        "Failure detection: time from kill -9 of a node's e2d and etcd, or from a network partition, \
+        until both peers report it dead. Default settings, no packet loss; the failed node rotates. Also \
+        {HOURS} simulated hours of three nodes with 10 % packet loss, 5 s freezes and a 10 s eviction \
+        timeout."
     );
     record.goal = "p95 ≤ 3 s; 0 live members evicted, false suspicions counted".into();
     record.data_set = "empty".into();
-    record.checked =
-        "the members are the same before and after: nobody was evicted, and the dead one came back as itself".into();
+    record.checked = "no member is evicted, and the failed member rejoins with the same ID".into();
     let runs = run.runs.unwrap_or(RUNS);
     let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
     cluster.start_all()?;
     let before = cluster.whole(&MEMBERS).await?;
-    for (end, name) in [(End::Killed, "killed"), (End::Cut, "cut off the network")] {
+    for (end, name) in [(End::Killed, "killed"), (End::Cut, "partitioned")] {
         let mut series = Series::new(name, "s");
         for (turn, victim) in (1..=runs).zip(MEMBERS.into_iter().cycle()) {
             rest(SETTLED / 3).await?;

@@ -1,4 +1,4 @@
-//! Waiting, with short pauses of one length: what ends a wait is seen within a few milliseconds.
+//! Polls at a short fixed interval, for timings accurate to a few milliseconds.
 
 use crate::run::SETTLED;
 use crate::stop;

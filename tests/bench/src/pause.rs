@@ -1,4 +1,4 @@
-//! T7: a cluster is paused, its machines are stopped, and it is resumed; is anything lost, and how long until it is back?
+//! T7: time to pause and resume a cluster, and a check that nothing is lost.
 
 use crate::data::{self, Data};
 use crate::member;
@@ -20,14 +20,14 @@ const GOALS: (f64, f64) = (15.0 * 0.256 + 10.0, 25.0 * 0.256 + 10.0);
 const EVERY: Duration = Duration::from_millis(10);
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
-    record.what = "Three nodes with a folder as their store are paused under 100 writes a second (`e2d pause --yes`), and all \
-                   machines are stopped. Then they are started, with their disks or with empty ones, and `e2d resume` is \
-                   typed until somebody takes it. Measured from their start to the first acknowledged write, and to three \
-                   voters; and how long the pause itself took."
+    record.what = "Pause and resume: three nodes with a directory store are paused with `e2d pause --yes` under 100 \
+        writes a second, then stopped. They restart with their disks or with empty ones, and `e2d \
+        resume` is retried until accepted. Times run from the restart to the first acknowledged write \
+        and to three voters. The duration of the pause command is listed too."
         .into();
     record.goal = "nothing lost; back ≤ T6 + 10 s".into();
     record.data_set = format!("{MEGABYTES} MB of {}", data::ABOUT);
-    record.checked = "every acknowledged write and every object is there, and no revision went back".into();
+    record.checked = "all objects and acknowledged writes are present, and the revision never decreases".into();
     let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
     cluster.start_all()?;
     cluster.whole(&cluster.seats()).await?;

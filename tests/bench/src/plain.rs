@@ -1,7 +1,6 @@
-//! The floor: plain etcd, started with the right flags and mended with the right commands, without delay.
+//! The baseline: plain etcd, operated with no delay between steps.
 //!
-//! What a person would type with `etcdctl` is done by the same calls from within this process: a floor
-//! has no programs to start.
+//! Membership changes use the etcd API directly, so they exclude the startup time of `etcdctl`.
 
 use crate::machines::{MEMBERS, Machines, Programs};
 use crate::member::{self, Whole};

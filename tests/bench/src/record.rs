@@ -1,4 +1,4 @@
-//! What a benchmark found: samples, safety checks, and what of its goal was met. One JSON file each.
+//! A benchmark's samples, safety checks and verdicts, stored as one JSON file.
 
 use crate::host::Host;
 use anyhow::Result;

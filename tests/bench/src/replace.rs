@@ -1,4 +1,4 @@
-//! T2: a member's machine dies; how long until its replacement, which is present, is a voter again?
+//! T2: time until a failed member's replacement is a voter.
 
 use crate::machines::{MACHINES, MEMBERS};
 use crate::member;
@@ -23,17 +23,17 @@ const SILENCE: u32 = 10;
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = format!(
-        "From the moment at which a machine of three lost power and disk, or its successor started if that is later, to \
-         the moment at which etcd lists three voters again, the successor among them. On the same address at default \
-         settings (the successor is the proof of death), and on another address, where a fourth node stands by, with \
-         --health-check-timeout {SILENCE}s. The floor is plain etcd: member remove, member add --learner, start, \
-         promote, each at once when the one before is answered. Victims take turns, the leader among them."
+        "Member replacement: time from the loss of one of three machines and its disk (or the start of \
+        its replacement, if later) until etcd lists three voters including the replacement. The \
+        same-address case uses default settings; the other uses a spare node and --health-check-timeout \
+        {SILENCE}s. The baseline runs member remove, member add --learner, start and promote back to back. The \
+        failed member rotates and includes the leader."
     );
     record.goal =
         format!("≤ 5 s (p95) on the same address; elsewhere ≤ timeout + 5 s = {} s", f64::from(SILENCE) + GOAL);
     record.data_set = "10 MB and 100 MB in values of 64 KiB that do not compress".into();
-    record.checked = "the dead member is gone, the successor has another id and serves linearizable reads, the \
-                      cluster is the same, and no revision went back"
+    record.checked = "the dead member is removed, its replacement has a new ID and serves linearizable reads, the \
+        cluster ID is unchanged, and the revision never decreases"
         .into();
     for megabytes in DATA_SETS {
         plain(run, record, megabytes).await?;
@@ -45,7 +45,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 
 async fn plain(run: &Run, record: &mut Record, megabytes: u64) -> Result<()> {
     let runs = run.runs.unwrap_or(RUNS.0);
-    let mut series = Series::new(&format!("plain etcd by hand, {megabytes} MB (floor)"), "s");
+    let mut series = Series::new(&format!("plain etcd by hand, {megabytes} MB (baseline)"), "s");
     let mut cluster = Plain::new(&run.network, &run.programs)?;
     cluster.start_all()?;
     let mut before = cluster.whole().await?;

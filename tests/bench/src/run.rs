@@ -1,4 +1,4 @@
-//! What all benchmarks share: the network, the programs, how often, and the record that they fill.
+//! Setup shared by all benchmarks: network, binaries, repetitions and results.
 
 use crate::host::Host;
 use crate::machines::{MACHINES, Programs};

@@ -1,6 +1,6 @@
-//! Ctrl-C: the benchmark unwinds, and takes its processes, machines and folders with it.
+//! Cleans up processes, namespaces and directories on Ctrl-C.
 //!
-//! Children are in process groups of their own, so the terminal's signal reaches this process alone.
+//! Children have their own process groups, so the terminal's signal reaches only this process.
 
 use anyhow::{Result, bail};
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,4 +1,4 @@
-//! A cluster that e2d keeps: one e2d and its etcd on each machine.
+//! A cluster with e2d and etcd on each machine.
 
 use crate::machines::{MACHINES, MEMBERS, Machines, Programs};
 use crate::member::{self, Whole};

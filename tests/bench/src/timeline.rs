@@ -1,4 +1,4 @@
-//! Where the time went: what e2d's logs say happened after a moment.
+//! Builds a timeline of a run from e2d's logs.
 
 use crate::machines::{MACHINES, Machines};
 use jiff::Timestamp;

@@ -1,4 +1,4 @@
-//! What processes take, as `/proc` tells it.
+//! Reads the CPU and memory use of processes from `/proc`.
 
 use crate::host::memory_kb;
 use anyhow::{Context, Result};

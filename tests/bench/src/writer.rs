@@ -1,7 +1,6 @@
-//! A client that begins a write every few milliseconds, whatever becomes of those before, and notes what was
-//! acknowledged.
+//! An open-loop client that writes at a fixed interval and records acknowledgements.
 //!
-//! It has a thread of its own, so that nothing else that a benchmark does delays it.
+//! It runs on its own thread, so the benchmark cannot delay it.
 
 use crate::member;
 use crate::patience::{PATIENCE, until};
