@@ -1,7 +1,6 @@
-//! `cargo xtask bench`: builds what benchmarks take, optimized, and runs them.
+//! `cargo xtask bench`: builds release binaries and runs `e2d-bench`.
 //!
-//! The program `e2d-bench` measures and records. Ctrl-C reaches it too; this command waits until it has
-//! tidied up.
+//! Ctrl-C reaches `e2d-bench` too; this command waits for it to clean up.
 
 use crate::out;
 use crate::parts::{self, EtcdVersion, Part};
@@ -12,7 +11,7 @@ use clap::ValueEnum;
 use std::process::ExitCode;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// A benchmark: a number of `docs/promises.md`.
+/// A benchmark: its number in `docs/benchmarks.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Benchmark {
     #[value(name = "T1")]
@@ -47,7 +46,7 @@ impl Benchmark {
 
 pub(crate) fn run(workspace: &Workspace, wanted: &[Benchmark], runs: Option<u16>, record: bool) -> Result<ExitCode> {
     if !rustix::process::geteuid().is_root() {
-        bail!("benchmarks run on machines of their own, network namespaces, and these take root");
+        bail!("benchmarks require root to create network namespaces");
     }
     let names = Benchmark::names(wanted);
     parts::ensure(workspace, &[Part::Protoc, Part::Iproute2, Part::Nftables, EtcdVersion::DEFAULT.part()])?;

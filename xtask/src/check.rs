@@ -1,7 +1,6 @@
-//! `cargo xtask check`: everything that can be judged without running it. It changes nothing.
+//! `cargo xtask check`: read-only static checks.
 //!
-//! Each check is a function of the workspace or of its files as text, and returns what it found; all of
-//! them run, so that one run shows everything. The cheap ones come first.
+//! All checks run even if one fails, the cheap ones first.
 
 mod arrows;
 mod codes;
@@ -52,7 +51,7 @@ impl fmt::Display for Finding {
 pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
     let failed = failures(workspace)?;
     if failed.is_empty() {
-        out::note("check: all is well");
+        out::note("all checks passed");
         return Ok(ExitCode::SUCCESS);
     }
     bail!("check failed: {}", failed.join(", "))

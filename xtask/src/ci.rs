@@ -1,7 +1,7 @@
-//! `cargo xtask ci`: what a change must pass.
+//! `cargo xtask ci`: the checks, tests and simulations that a change must pass.
 //!
-//! Every step runs even when an earlier one failed, so that one run tells everything. The last line counts
-//! tests and simulated worlds, and each check that found something as a failure.
+//! Every step runs even after a failure. The last line counts tests and simulator seeds; each failed check counts as
+//! one failure.
 
 use crate::out;
 use crate::tally::Tally;

@@ -1,4 +1,4 @@
-//! `cargo xtask e2e SUITE`: the tests on real programs in `tests/SUITE`, and those of the crate of that name.
+//! `cargo xtask e2e SUITE`: runs the end-to-end tests in `tests/SUITE` and the tests of the crate of that name.
 
 use crate::out;
 use crate::parts::{self, EtcdVersion, MINORS};

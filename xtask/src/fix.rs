@@ -1,4 +1,4 @@
-//! `cargo xtask fix`: the twin of `check` that mends what a program can mend.
+//! `cargo xtask fix`: applies clippy fixes, formats, and regenerates the reference pages.
 
 use crate::build;
 use crate::parts::{self, Part};

@@ -1,8 +1,7 @@
-//! `cargo xtask fuzz`: hostile bytes for one target, guided by coverage, on the stable compiler.
+//! `cargo xtask fuzz`: coverage-guided fuzzing on the stable compiler.
 //!
-//! libFuzzer needs no sanitizer: the counters that guide it come from LLVM's coverage pass, which stable
-//! rustc passes on. Debug assertions and overflow checks are on. The run reads the corpus in the repository
-//! and keeps what it learns outside; only what it finds is written beside the seeds, as `crash-…`.
+//! libFuzzer needs only LLVM's coverage pass, not a sanitizer. Debug assertions and overflow checks are on. The working
+//! corpus stays outside the repository; crashes are saved beside the seeds as `crash-…`.
 
 use crate::out;
 use crate::parts::{self, Part};
@@ -41,7 +40,7 @@ pub(crate) fn run(workspace: &Workspace, target: &str, seconds: u32) -> Result<E
     program::run(&mut build(&built))?;
     let learned = built.join("learned").join(target);
     std::fs::create_dir_all(&learned)?;
-    out::note(&format!("what is learned is kept in {learned}, what is found in {corpus}"));
+    out::note(&format!("working corpus: {learned}; crashes are saved in {corpus}"));
     let mut fuzz = Command::new(built.join(platform()).join("debug/fuzz"));
     fuzz.env("E2D_FUZZ_TARGET", target).arg(format!("-max_total_time={seconds}"));
     fuzz.args(["-rss_limit_mb=1024", "-malloc_limit_mb=256", "-timeout=10", "-print_final_stats=1"]);

@@ -1,7 +1,7 @@
-//! The project's own commands: `cargo xtask --help`.
+//! Development commands: `cargo xtask --help`.
 //!
-//! Whoever has Rust has all of them; what else they need they install, or name. Data goes to stdout,
-//! everything else to stderr. Exit code 0 is done, 1 failed, 2 usage.
+//! They need only Rust, and install or name anything else. Data goes to stdout, diagnostics to stderr. Exit codes: 0
+//! success, 1 failure, 2 usage.
 
 mod bench;
 mod build;
@@ -28,7 +28,7 @@ use parts::{EtcdVersion, Part};
 use std::process::ExitCode;
 use workspace::Workspace;
 
-/// The project's own commands.
+/// Builds, runs, tests and packages e2d.
 #[derive(Parser)]
 #[command(name = "cargo xtask", bin_name = "cargo xtask", arg_required_else_help = true)]
 struct Arguments {
@@ -40,22 +40,22 @@ struct Arguments {
 enum Verb {
     /// Installs what is missing, builds e2d and runs it: one node, or three with a live table.
     Up {
-        /// How many nodes.
+        /// Number of nodes.
         #[arg(long, default_value = "1", value_parser = ["1", "3"])]
         nodes: String,
-        /// Which etcd they run [default: 3.6; 3.4 without Go].
+        /// etcd version [default: 3.6; 3.4 without Go].
         #[arg(long)]
         etcd: Option<EtcdVersion>,
-        /// Goes on with the data of the last run instead of starting empty.
+        /// Reuses the data of the last run instead of starting empty.
         #[arg(long)]
         keep: bool,
         /// Runs e2d in an emulated EC2 Auto Scaling group; requires root.
         #[arg(long, conflicts_with_all = ["nodes", "etcd", "keep"])]
         aws: bool,
     },
-    /// Installs the programs that building and testing take, and prints what is where.
+    /// Installs build and test dependencies, and prints their paths.
     Parts {
-        /// Which ones [default: all].
+        /// Parts to install [default: all].
         names: Vec<Part>,
     },
     /// Builds tarballs and Debian packages in target/release/packages.
@@ -73,27 +73,27 @@ enum Verb {
         #[arg(last = true)]
         select: Vec<String>,
     },
-    /// Checks everything that can be judged without running it; changes nothing.
+    /// Runs linters and other static checks.
     Check,
-    /// Formats, and mends what clippy can mend.
+    /// Applies clippy fixes, formats, and regenerates the reference pages.
     Fix,
-    /// Runs simulated worlds; arguments go to the simulator, for example `--seeds 200` or `--seed 7`.
+    /// Runs the simulator, for example with `--seeds 200` or `--seed 7`.
     Sim {
         /// Passed on to the simulator.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         arguments: Vec<String>,
     },
-    /// Throws hostile bytes at one target: a folder of `e2d/fuzz/corpora`.
+    /// Fuzzes one target.
     Fuzz {
-        /// The target.
+        /// Name of a directory in `e2d/fuzz/corpora`.
         target: String,
-        /// For how long.
+        /// Duration.
         #[arg(long, default_value_t = 60)]
         seconds: u32,
     },
-    /// Runs one suite of tests on real programs.
+    /// Runs one end-to-end test suite.
     E2e {
-        /// The suite: a folder under tests, for example `etcd`.
+        /// Name of a directory in `tests`, for example `etcd`.
         suite: String,
         /// Covers every version of etcd, not only the default one.
         #[arg(long)]
@@ -102,19 +102,19 @@ enum Verb {
         #[arg(long)]
         all_minors: bool,
     },
-    /// Measures real clusters against their floor, on machines of their own; takes root.
+    /// Benchmarks real clusters against plain etcd; requires root.
     Bench {
-        /// Which benchmarks: numbers of docs/promises.md [default: all].
+        /// Benchmarks to run, as numbered in docs/benchmarks.md [default: all].
         #[arg(value_name = "NAME", default_value = "all", hide_default_value = true)]
         names: Vec<Benchmark>,
-        /// How often each is repeated [default: what its promise asks for].
+        /// Repetitions [default: depends on the benchmark].
         #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
         runs: Option<u16>,
         /// Writes docs/benchmarks.md and the raw samples beside it.
         #[arg(long)]
         record: bool,
     },
-    /// Runs what a change must pass: check, test, and 200 simulated worlds.
+    /// Runs what a change must pass: check, test, and 200 simulator seeds.
     Ci,
 }
 

@@ -1,6 +1,4 @@
-//! Where words go: data to stdout, everything else to stderr.
-//!
-//! A reader that went away (`cargo xtask parts | head -1`) is not an error.
+//! Writes data to stdout and diagnostics to stderr. A closed pipe is not an error.
 
 use std::io::Write;
 

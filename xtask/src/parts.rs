@@ -1,9 +1,8 @@
-//! The programs that building and testing take: what they are, and one way to install each.
+//! Installs the external tools and servers ("parts") that builds and tests need.
 //!
-//! A part is installed once for all checkouts and found again by looking, never by a memory of having
-//! installed it. Nothing is fetched but by package managers: Debian's packages, Go's modules, Rust's
-//! crates, pip, conda-forge; each from a version pinned in this repository where the version matters. No service is
-//! started, and etcd never becomes a program of this machine: it stays in the cache folder.
+//! Parts are shared by all checkouts and detected by probing. They come only from package managers (apt, Go modules,
+//! cargo, pip, conda-forge), pinned where the version matters. No service is started, and etcd stays in the cache
+//! directory.
 
 mod conda;
 mod debian;
@@ -134,15 +133,15 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         }
         Part::Iproute2 => {
             debian::install("ip", || true, &["iproute2"])?;
-            on_path("ip", &["-V"], "called by tests that need machines of their own")
+            on_path("ip", &["-V"], "called by tests, to create network namespaces")
         }
         Part::Nftables => {
             debian::install("nft", || true, &["nftables"])?;
-            on_path("nft", &["--version"], "called by tests inside their machines, to cut links")
+            on_path("nft", &["--version"], "called by tests, to partition networks")
         }
         Part::Openssl => {
             debian::install("openssl", || true, &["openssl"])?;
-            on_path("openssl", &["version"], "called by tests, as a second opinion on certificates")
+            on_path("openssl", &["version"], "called by tests, to cross-check certificates")
         }
         Part::Systemd => {
             debian::install("systemd-analyze", || true, &["systemd"])?;
@@ -150,7 +149,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         }
         Part::Zstd => {
             debian::install("zstd", || true, &["zstd"])?;
-            on_path("zstd", &["--version"], "called by benchmarks, as what a person types")
+            on_path("zstd", &["--version"], "called by benchmarks, for the manual baseline")
         }
         Part::Shellcheck => {
             debian::install("shellcheck", || true, &["shellcheck"])?;
@@ -167,7 +166,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Machine => machine::install(workspace),
         Part::AwsIamAuthenticator => {
             let package = "sigs.k8s.io/aws-iam-authenticator/cmd/aws-iam-authenticator";
-            built("aws-iam-authenticator", package, "called by tests, on machines with a systemd of their own")
+            built("aws-iam-authenticator", package, "called by tests, in systemd containers")
         }
         Part::Versitygw => {
             built("versitygw", "github.com/versity/versitygw/cmd/versitygw", "called by tests, as an S3 server")
@@ -249,7 +248,7 @@ fn table(rows: &[Installed]) -> Vec<String> {
     let version = width(|row| &row.version, "VERSION");
     let path = width(|row| &row.path, "PATH");
     let line = |a: &str, b: &str, c: &str, d: &str| format!("{a:name$}  {b:version$}  {c:path$}  {d}");
-    let head = line("NAME", "VERSION", "PATH", "HOW IT STARTS");
+    let head = line("NAME", "VERSION", "PATH", "USAGE");
     let body = rows.iter().map(|row| line(&row.name, &row.version, &row.path, row.starts));
     std::iter::once(head).chain(body).collect()
 }
@@ -282,7 +281,7 @@ mod tests {
             starts: "by hand",
         };
         let lines = table(&[row("etcd-3.6", "3.6.16"), row("nft", "1")]);
-        assert_eq!(lines[0], "NAME      VERSION  PATH  HOW IT STARTS");
+        assert_eq!(lines[0], "NAME      VERSION  PATH  USAGE");
         assert_eq!(lines[2], "nft       1        /p    by hand");
     }
 }

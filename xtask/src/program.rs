@@ -1,4 +1,4 @@
-//! Runs other programs, and says which.
+//! Runs subprocesses and prints their command lines.
 
 use crate::out;
 use anyhow::{Context, Result, bail};

@@ -1,4 +1,4 @@
-//! `cargo xtask sim`: runs the simulator. What its arguments mean is its own business.
+//! `cargo xtask sim`: runs the simulator and passes the arguments through.
 
 use crate::parts::{self, Part};
 use crate::tally::Tally;
@@ -19,7 +19,7 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[String]) -> Result<ExitCod
 pub(crate) fn worlds(workspace: &Workspace, seeds: u32) -> Result<Tally> {
     parts::ensure(workspace, &[Part::Protoc])?;
     let (ok, text) = program::watch(command(workspace)?.args(["--seeds", &seeds.to_string()]))?;
-    let mut tally = Tally::of_closing_line(&text).context("the simulator did not say how it went")?;
+    let mut tally = Tally::of_closing_line(&text).context("the simulator printed no summary")?;
     if !ok && tally.failed == 0 {
         tally.failed = 1;
     }

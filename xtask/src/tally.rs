@@ -1,4 +1,4 @@
-//! Counts tests by the closing lines of their runners.
+//! Counts tests from the summary lines of test runners.
 
 use crate::out;
 use std::ops::AddAssign;

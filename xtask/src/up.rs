@@ -1,9 +1,7 @@
-//! `cargo xtask up`: e2d on this machine, from nothing, in one command.
+//! `cargo xtask up`: builds e2d and runs a demo cluster on loopback.
 //!
-//! One node is `e2d run` with as good as no flags. Three nodes stand on 127.0.0.1, .2 and .3, share a store
-//! folder, and are shown in one table; this command plays their systemd: a node that ends is started
-//! again, so that the reader may kill what they like. All that it makes is in `up/` in cargo's target
-//! folder, and is thrown away by the next run unless that says `--keep`. Only loopback is touched.
+//! Three nodes use 127.0.0.1 to 127.0.0.3 and share a backup directory. Like systemd, this command restarts a node that
+//! exits. State is in `target/up`, which the next run deletes unless `--keep` is given.
 
 pub(crate) mod aws;
 mod node;
@@ -54,7 +52,7 @@ fn prepare(folder: &Utf8Path, keep: bool) -> Result<()> {
     let left = node::processes_of(folder);
     if !left.is_empty() {
         let pids: Vec<String> = left.iter().map(ToString::to_string).collect();
-        bail!("another run's processes still use {folder}; end them first: kill {}", pids.join(" "));
+        bail!("another run's processes still use {folder}; stop them first: kill {}", pids.join(" "));
     }
     if !keep && folder.exists() {
         fs_err::remove_dir_all(folder)?;
@@ -136,11 +134,11 @@ fn hints(setting: &Setting, nodes: &[Node]) -> String {
     let endpoints: Vec<String> = nodes.iter().map(Node::endpoint).collect();
     let mut hints = vec![
         "In another terminal:".to_owned(),
-        format!("  use it              {}/etcdctl --endpoints={} put k v", setting.etcd, endpoints.join(",")),
+        format!("  write a key         {}/etcdctl --endpoints={} put k v", setting.etcd, endpoints.join(",")),
     ];
     if let Some(node) = nodes.last() {
         let folder = node.data_dir();
-        hints.push(format!("  ask e2d             {} status --data-dir {folder}", setting.e2d));
+        hints.push(format!("  show status         {} status --data-dir {folder}", setting.e2d));
         if let (Some(e2d), Some(etcd)) = (node.pid(), node.etcd_pid()) {
             hints.push(format!("  kill an etcd        kill -9 {etcd}"));
             hints.push(format!("  kill an e2d         kill -9 {e2d}"));

@@ -1,4 +1,4 @@
-//! Where things are: the workspace, its packages, and the folders that outlive a build.
+//! Locates the workspace, its packages and the cache directory.
 
 use crate::program::{self, cargo};
 use anyhow::{Context, Result};
@@ -90,7 +90,7 @@ fn cache_folder(variable: impl Fn(&str) -> Option<String>) -> Result<Utf8PathBuf
     set("E2D_CACHE")
         .or_else(|| set("XDG_CACHE_HOME").map(|cache| cache.join("e2d")))
         .or_else(|| set("HOME").map(|home| home.join(".cache/e2d")))
-        .context("no folder to cache in: set E2D_CACHE or HOME")
+        .context("no cache directory: set E2D_CACHE or HOME")
 }
 
 /// Whether a gate runs this: then nothing may be left out, and the lock file must be right.

@@ -1,8 +1,8 @@
-//! Who may depend on whom.
+//! Checks the dependency direction between crates.
 //!
-//! `core` ← its siblings ← the binaries ← the tests. Siblings do not see each other, but for what asks AWS: `e2d/aws` implements `backup`'s
-//! store port, and `control-plane/aws` the vault of `pki`; both use `e2d/aws-http`. Nothing that ships depends on a test package; its own tests may use
-//! the test kit. `xtask` stands apart: it sees nobody, and nobody sees it.
+//! `core` and `support` ← libraries ← binaries ← tests. Libraries don't depend on each other, except that the AWS
+//! crates implement traits of `backup` and `pki` and share `aws-http`. Shipped crates may use the test kit only as a
+//! dev-dependency. `xtask` is independent.
 
 use super::Finding;
 use crate::workspace::{Package, Workspace};

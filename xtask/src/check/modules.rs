@@ -1,4 +1,4 @@
-//! Every module is a file named after it, and opens by saying what it is for.
+//! Checks that no file is named `mod.rs`, and that each starts with a module comment.
 
 use super::Finding;
 use super::tree::Tree;

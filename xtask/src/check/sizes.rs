@@ -1,4 +1,4 @@
-//! How long files may be: past 700 lines without tests a file has become two.
+//! Limits source files to 700 lines, excluding tests.
 //!
 //! Lines in a `#[cfg(test)]` item at the file's own level do not count, nor do files in a package's
 //! `tests` folder. Relies on rustfmt: an item ends with a brace in its first column.

@@ -1,4 +1,4 @@
-//! The repository's files as text: what is committed, and what would be.
+//! Reads the repository's tracked and untracked text files.
 
 use crate::program;
 use anyhow::Result;

@@ -1,7 +1,6 @@
-//! Words that do not belong in the repository: marks of unfinished work, tests that do not run, and paths
-//! of somebody's own machine.
+//! Rejects markers of unfinished work, ignored tests and machine-specific paths.
 //!
-//! This file names them, so it does not look at itself. Machine-made files are left out.
+//! This file and generated lock files are exempt.
 
 use super::Finding;
 use super::tree::{SourceFile, Tree};

@@ -1,8 +1,7 @@
-//! Debian's packages, by apt.
+//! Installs Debian packages with apt.
 //!
-//! Installing takes root, or sudo that asks nothing; without either the reader is told what to type.
-//! Where a program must not become one of this machine (a package that would start a server), its
-//! package is only fetched and unpacked.
+//! This needs root or passwordless sudo; otherwise the error prints the command to run. Packages that would start a
+//! service are only downloaded and unpacked.
 
 use crate::out;
 use crate::program::{find, line, read, run};

@@ -1,6 +1,6 @@
-//! etcd in four versions, each in a folder of its own under the cache folder.
+//! Installs four etcd versions in the cache directory.
 //!
-//! 3.4 is Debian's, unpacked and not installed, so that no service starts. The others are built by Go.
+//! 3.4 is unpacked from Debian's package, so that no service starts. The others are built with Go.
 
 use super::golang::{self, unless_made};
 use super::lock::Lock;

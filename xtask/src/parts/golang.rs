@@ -1,8 +1,7 @@
-//! Programs that Go builds, each in a folder of its own under the cache folder.
+//! Builds Go binaries into the cache directory.
 //!
-//! They are pinned by the `go.mod` and `go.sum` of a folder under `tests/parts`. A folder's stamp holds all that it was made
-//! from, in full: when that is unchanged, so is what it made. A program is replaced by renaming, so that one which runs is not
-//! disturbed.
+//! Versions are pinned by `go.mod` and `go.sum` under `tests/parts`. A stamp file records all build inputs, so
+//! unchanged parts are not rebuilt. Binaries are replaced by rename, which leaves running processes intact.
 
 use super::lock::Lock;
 use crate::out;
@@ -46,7 +45,7 @@ pub(super) fn build_linked(
     let made_from = made_from(&go, link, &source)?;
     let _lock = Lock::of(&folder)?;
     unless_made(&folder, &made_from, || {
-        out::note(&format!("building {name} (the first program takes a minute or two)"));
+        out::note(&format!("building {name} (the first build takes a minute or two)"));
         for (program, package) in programs {
             let fresh = folder.join(format!(".{program}.new"));
             let mut build = Command::new("go");
@@ -60,7 +59,7 @@ pub(super) fn build_linked(
 
 /// The version of a Go that is new enough.
 fn go(source: &Utf8Path) -> Result<String> {
-    let hint = "install Go 1.21 or newer (https://go.dev/dl/), or do with etcd 3.4, which needs none";
+    let hint = "install Go 1.21 or newer (https://go.dev/dl/), or use etcd 3.4, which does not need Go";
     if !has_go() {
         bail!("Go is missing: {hint}");
     }

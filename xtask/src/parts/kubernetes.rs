@@ -1,4 +1,4 @@
-//! The programs of Kubernetes, built by Go, in the versions that `go.mod` pins in folders under `tests/parts`: the three newest minors.
+//! Installs Kubernetes binaries. The three newest minor versions are pinned under `tests/parts`.
 
 use super::{Installed, Part, conda, golang};
 use crate::workspace::Workspace;

@@ -1,4 +1,4 @@
-//! One installation of a part at a time, also between checkouts.
+//! Serializes installations of a part across checkouts.
 
 use anyhow::{Context, Result};
 use camino::Utf8Path;

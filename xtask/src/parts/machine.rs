@@ -1,4 +1,4 @@
-//! The disk of a machine for tests, made by `tests/parts/machine/make.sh`.
+//! Builds the root file system of test machines with `tests/parts/machine/make.sh`.
 
 use super::golang::unless_made;
 use super::lock::Lock;
@@ -16,7 +16,7 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     let script = workspace.root.join("tests/parts/machine/make.sh");
     let _lock = Lock::of(&folder)?;
     unless_made(&folder, &fs_err::read_to_string(&script)?, || {
-        out::note("making the disk of a machine (a minute)");
+        out::note("building the test machine image (about a minute)");
         run(Command::new("sh").args([&script, &folder]))
     })?;
     let starts = "called by tests, in systemd-nspawn";

@@ -1,6 +1,4 @@
-//! Python programs, each in an environment of its own under the cache folder.
-//!
-//! Every package of an environment is pinned by `requirements.txt` in a folder under `tests/parts`.
+//! Installs Python tools into virtual environments, pinned by `requirements.txt` under `tests/parts`.
 
 use super::golang::unless_made;
 use super::lock::Lock;

@@ -1,7 +1,6 @@
-//! Cargo's companions, prebuilt by conda-forge or built from crates.io, in the cache folder.
+//! Installs cargo plugins from conda-forge, or builds them from crates.io.
 //!
-//! Built without optimization: it takes less than a minute instead of many, and they spend their time
-//! waiting for others.
+//! Source builds are unoptimized: they compile much faster, and the plugins mostly wait for subprocesses.
 
 use super::lock::Lock;
 use super::{Installed, conda, number};

@@ -1,8 +1,7 @@
-//! One node of the demonstration: its e2d, started again when it ends, and what it says of itself.
+//! Supervises one demo node and polls its status.
 //!
-//! Each e2d is in a process group of its own, so that Ctrl-C in the terminal reaches this command alone,
-//! which then stops one after another. etcd is e2d's child; it is looked for only to name it, and to stop
-//! it when its e2d was killed and it lives on.
+//! Each e2d has its own process group, so Ctrl-C reaches only xtask, which stops the nodes one at a time. The etcd
+//! process is tracked to show its PID, and to stop it if it outlives a killed e2d.
 
 use super::{Setting, table};
 use crate::out;
@@ -73,7 +72,7 @@ impl Node {
             self.status = None;
             self.ended = Some((Instant::now(), status));
             if status.code().is_some_and(|code| FINAL_CODES.contains(&code)) {
-                bail!("{} ended for good: {status}; its log ends with:\n{}", self.name, self.last_lines(LAST_LINES));
+                bail!("{} failed permanently: {status}; last log lines:\n{}", self.name, self.last_lines(LAST_LINES));
             }
         }
         if self.ended.as_ref().is_none_or(|(when, _)| when.elapsed() >= RESTART_AFTER) {
@@ -122,7 +121,7 @@ impl Node {
             }
         }
         for pid in processes_of(&self.data_dir) {
-            out::note(&format!("{}: stopping process {pid}, which its e2d left", self.name));
+            out::note(&format!("{}: stopping orphaned process {pid}", self.name));
             signal(pid, Signal::TERM);
         }
         let end = Instant::now() + STOP_WITHIN;

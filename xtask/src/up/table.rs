@@ -1,6 +1,4 @@
-//! Draws the nodes: one row each, from what the kernel shows and what `e2d status --output json` says.
-//!
-//! The only place that knows the names in that answer. What is missing there is shown as a dash.
+//! Renders one row per node from its process state and `e2d status --output json`. Unknown values show as a dash.
 
 use serde_json::Value;
 
@@ -26,12 +24,12 @@ type Column = (&'static str, fn(&Row<'_>) -> String);
 
 const COLUMNS: [Column; 7] = [
     ("NODE", |row| row.name.to_owned()),
-    ("CLIENTS AT", |row| row.endpoint.clone()),
+    ("ENDPOINT", |row| row.endpoint.clone()),
     ("E2D", |row| row.pid.map_or_else(|| row.state.clone(), |pid| pid.to_string())),
     ("ETCD", |row| row.etcd_pid.map_or_else(dash, |pid| pid.to_string())),
     ("PHASE", |row| said(row, &["/phase"])),
     ("ROLE", |row| said(row, &["/role"])),
-    ("SAYS", says),
+    ("STATUS", says),
 ];
 
 /// The table, with a line for each node; the last column is not padded.
@@ -61,7 +59,7 @@ fn said(row: &Row<'_>, places: &[&str]) -> String {
 /// What the node is at, in its own words, else the last that it logged.
 fn says(row: &Row<'_>) -> String {
     if row.status.is_some() {
-        return said(row, &["/waits/0", "/acts/0"]);
+        return said(row, &["/waits/0", "/acts/0", "/health/state"]);
     }
     let parsed: Option<Value> = serde_json::from_str(&row.last_line).ok();
     let message = parsed.as_ref().and_then(|line| line.pointer("/fields/message").or(line.get("message"))?.as_str());
@@ -100,7 +98,7 @@ mod tests {
             last_line: r#"{"level":"ERROR","fields":{"message":"port in use","port":2379}}"#.into(),
         };
         let expected = "\
-NODE  CLIENTS AT      E2D                  ETCD  PHASE   ROLE   SAYS
+NODE  ENDPOINT        E2D                  ETCD  PHASE   ROLE   STATUS
 n1    127.0.0.1:2379  10                   11    member  voter  all is well
 n2    127.0.0.2:2379  signal: 9 (SIGKILL)  -     -       -      port in use
 ";
