@@ -1,6 +1,6 @@
-//! How the program ends: five exit codes, and the one place where an error is printed.
+//! Exit codes and error reports.
 //!
-//! An error is printed once, with its chain of sources and its hint, to standard error.
+//! An error is printed once, to stderr, with its reason code, its causes and a hint.
 
 use std::error::Error;
 use std::fmt::{self, Write as _};
@@ -184,5 +184,22 @@ mod tests {
             "error: the socket data/e2d/e2d.sock does not answer\n  because: connection refused\nhint: is the daemon running?\n"
         );
         assert_eq!(failure.exit().code(), 75);
+    }
+
+    #[test]
+    fn the_first_reason_code_is_kept_with_the_causes_hint_and_exit_code() {
+        let error = NoAnswer { path: "s".into(), source: io::Error::other("refused") };
+        let failure = Failure::with_hint(Exit::TryAgain, error, "retry").reason("Specific").reason("Generic");
+        assert_eq!(failure.text(), "error: Specific: the socket s does not answer\n  because: refused\nhint: retry\n");
+        assert_eq!(failure.exit(), Exit::TryAgain);
+    }
+
+    #[test]
+    fn every_complaint_gets_the_reason_code_and_usage_errors_get_none() {
+        let complaints = ["a", "b"].map(|text| Complaint { error: text.into(), hint: None }).into();
+        let failure = Failure::Other { exit: Exit::Failed, complaints }.reason("Bad");
+        assert_eq!(failure.text(), "error: Bad: a\nerror: Bad: b\n");
+        let usage = Failure::Usage(clap::Error::raw(clap::error::ErrorKind::UnknownArgument, "x")).reason("Bad");
+        assert_eq!((usage.text().as_str(), usage.exit()), ("error: x", Exit::Usage));
     }
 }

@@ -1,6 +1,8 @@
-//! What the command lines of this project share, so that they behave alike: [`exit`] codes and how errors are printed, and tables and JSON on
-//! standard [`output`], and what was perhaps meant by a word that is not known ([`spelling`]).
+//! Command-line conventions shared by `e2d` and `control-plane`: [`exit`] codes and error reports, table and JSON
+//! [`output`], [`spelling`] suggestions and the generated CLI [`mod@reference`].
 
+mod code;
 pub mod exit;
 pub mod output;
+pub mod reference;
 pub mod spelling;

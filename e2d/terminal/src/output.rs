@@ -1,5 +1,6 @@
-//! Data for standard output: tables for people, JSON for programs.
+//! Table and JSON output on stdout, and notes on stderr.
 
+use super::code::Code;
 use super::exit::Failure;
 use clap::ValueEnum;
 use std::fmt::Write as _;
@@ -8,10 +9,10 @@ use std::io::{self, ErrorKind, Write as _};
 /// How data is printed.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// For people
+    /// Human-readable text
     #[default]
     Table,
-    /// For programs
+    /// Machine-readable JSON
     Json,
 }
 
@@ -26,7 +27,7 @@ pub fn offer(text: &str) -> Result<bool, Failure> {
     match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
         Ok(()) => Ok(true),
         Err(error) if error.kind() == ErrorKind::BrokenPipe => Ok(false),
-        Err(error) => Err(Failure::failed(OutputError(error))),
+        Err(error) => Err(Failure::failed(OutputError(error)).reason(Code::OutputFailed)),
     }
 }
 
@@ -37,12 +38,14 @@ pub fn note(text: &str) {
 
 /// Standard output took no more. What was done before stays done.
 #[derive(Debug, thiserror::Error)]
-#[error("standard output could not be written")]
+#[error("failed to write to standard output")]
 pub struct OutputError(#[source] io::Error);
 
 /// A value as JSON, for standard output.
 pub fn json(value: &impl serde::Serialize) -> Result<String, Failure> {
-    serde_json::to_string_pretty(value).map(|text| text + "\n").map_err(Failure::failed)
+    serde_json::to_string_pretty(value)
+        .map(|text| text + "\n")
+        .map_err(|error| Failure::failed(error).reason(Code::OutputFailed))
 }
 
 /// Rows of text under headings, each column as wide as its widest cell.

@@ -1,0 +1,15 @@
+//! Reason codes of failures that both binaries share.
+
+use std::fmt;
+
+/// A stable reason code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Code {
+    OutputFailed,
+}
+
+impl fmt::Display for Code {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(self, f)
+    }
+}
