@@ -6,7 +6,7 @@ mod host;
 mod store;
 
 use crate::config::Config;
-use crate::run::chain;
+use e2d_support::error::chain;
 use serde::Serialize;
 use std::error::Error;
 

@@ -1,14 +1,16 @@
 //! The verbs about certificates. But for a cluster's secrets in its store, they work without a daemon and without a network.
 
+mod backup;
+mod inspect;
 mod issue;
-mod look;
 mod rotate;
-mod secrets;
+mod verify;
 
+pub use backup::SecretsArgs;
+pub use inspect::InspectArgs;
 pub use issue::{GencertsArgs, IssueArgs, IssuerArgs, RenewArgs};
-pub use look::{InspectArgs, VerifyArgs};
 pub use rotate::RotateArgs;
-pub use secrets::SecretsArgs;
+pub use verify::VerifyArgs;
 
 use super::exit::Failure;
 use super::output::{self, Table};

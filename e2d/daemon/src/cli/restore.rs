@@ -5,7 +5,7 @@
 
 mod cluster;
 mod into;
-mod picture;
+mod preview;
 mod source;
 
 use super::exit::Failure;

@@ -1,29 +1,34 @@
 //! The verbs about backups.
 
-mod act;
+mod catalog;
+mod drill;
+mod export;
 mod import;
-mod practice;
+mod list;
 mod progress;
 mod prune;
 mod rewrap;
-mod rows;
-mod shelf;
+mod save;
+mod verify;
 
-pub(super) use act::until_interrupted;
-pub(super) use rows::holds;
-pub(super) use shelf::{Shelf, exit_of, open, short};
+pub(super) use catalog::{Shelf, exit_of, open, short};
+pub(super) use list::holds;
 
-use super::ask;
-use super::client::{SiteArgs, is_store_named, said};
 use super::exit::Failure;
-use super::output::Format;
+use super::output::{Format, print};
+use super::rpc;
+use super::site::{SiteArgs, given_flags, is_store_named};
 use crate::admin::v1::StatusReply;
 use crate::config::store::{self, StoreUrl};
 use crate::config::{self, Given, Refused, Site};
 use camino::Utf8PathBuf;
+use catalog::Item;
 use clap::{Args, Subcommand};
+use e2d_backup::choice::Trust;
+use e2d_core::id::Revision;
 use std::ffi::OsString;
 use std::str::FromStr;
+use tokio::signal::unix::{SignalKind, signal};
 
 /// The fewest digits by which an archive may be named.
 const SHORTEST_PREFIX: usize = 6;
@@ -84,14 +89,14 @@ impl StoreArgs {
             ("snapshot-retention-time", &self.snapshot_retention_time),
             ("etcd-bin-dir", &self.etcd_bin_dir),
         ];
-        let flags: Vec<_> = self.site.flags().into_iter().chain(said(flags)).collect();
+        let flags: Vec<_> = self.site.flags().into_iter().chain(given_flags(flags)).collect();
         let is_named = is_store_named(&flags, &environment)?;
         let given = Given::new(flags, environment).read_file().map_err(Refused::from)?;
         let site = config::site(&given)?;
         if is_named {
             return Ok(site);
         }
-        match ask::status(&self.site.socket(&site)).await {
+        match rpc::status(&self.site.socket(&site)).await {
             Ok(reply) => Ok(Site { store: used(&reply)?, ..site }),
             // Down, or nobody that talks to us: what the configuration says is all that is known.
             Err(_) => Ok(site),
@@ -218,4 +223,71 @@ pub enum SnapshotVerb {
     /// Afterwards the former master keys are needed no more.
     #[command(after_help = "Example:\n  e2d snapshot rewrap --snapshot-key-file new.key,former.key")]
     Rewrap,
+}
+
+impl SnapshotArgs {
+    /// Does it, and prints the outcome.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        if matches!(self.verb, SnapshotVerb::Save) {
+            return save::save(&self.store.site, self.output);
+        }
+        until_interrupted(async {
+            let site = self.store.site().await?;
+            match &self.verb {
+                SnapshotVerb::Rewrap => return rewrap::all(site, self.output).await,
+                SnapshotVerb::Prune { yes, dry_run } => return prune::prune(&site, *yes, *dry_run, self.output).await,
+                SnapshotVerb::Import { source, old_ca_key } => {
+                    return import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await;
+                }
+                _ => {}
+            }
+            let found = Shelf::open(&site).await?;
+            match &self.verb {
+                SnapshotVerb::Show { archive } => {
+                    print(&list::show(found.find(archive, Trust::PreferVerified)?, self.output)?)
+                }
+                SnapshotVerb::Verify { archive, drill } => {
+                    let item = found.find(archive, Trust::PreferVerified)?;
+                    // As a restore does: one that is named is restored as it is.
+                    let reaches = match (archive, item) {
+                        (ArchiveRef::Newest, Item::Good(listed)) => found.contents.reaches(listed),
+                        _ => Revision(0),
+                    };
+                    verify::verify(&found, item, &site, drill.then_some(reaches), self.output).await
+                }
+                SnapshotVerb::Export { archive, to } => export::export(&found, archive, to, &site, self.output).await,
+                SnapshotVerb::List
+                | SnapshotVerb::Save
+                | SnapshotVerb::Rewrap
+                | SnapshotVerb::Prune { .. }
+                | SnapshotVerb::Import { .. } => print(&list::list(&found, self.output)?),
+            }
+        })
+    }
+}
+
+/// Somebody lost patience.
+#[derive(Debug, thiserror::Error)]
+#[error("interrupted")]
+struct Interrupted;
+
+/// Runs a verb until it is done or interrupted; what it leaves behind then is nothing.
+pub(super) fn until_interrupted<T>(verb: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+    runtime.block_on(async {
+        let mut term = signal(SignalKind::terminate()).map_err(Failure::failed)?;
+        let mut int = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
+        tokio::select! {
+            done = verb => done,
+            _ = term.recv() => Err(Failure::failed(Interrupted)),
+            _ = int.recv() => Err(Failure::failed(Interrupted)),
+        }
+    })
+}
+
+/// Where a database may be unpacked: in the data folder of a node, else where the system has it.
+fn scratch(site: &Site) -> Utf8PathBuf {
+    let home = e2d_etcd::datadir::home(&site.data_dir);
+    let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());
+    if home.is_dir() { home } else { temporary() }
 }

@@ -3,10 +3,10 @@
 use super::Checks;
 use crate::config::Config;
 use crate::config::address::SeedHost;
-use crate::run::chain;
 use crate::run::keys::{Certificates, keyring};
 use camino::Utf8Path;
 use e2d_etcd::programs::Installed;
+use e2d_support::error::chain;
 use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
@@ -40,7 +40,7 @@ pub(super) fn keys(checks: &mut Checks, config: &Config) {
     };
     let is_new = !config.site.data_dir.join("member").exists();
     let loaded = Certificates::load(keys, network.client().ip(), network.peer().ip(), is_new).map(|loaded| {
-        let expiry = loaded.shown().into_iter().min_by_key(|certificate| certificate.not_after_seconds);
+        let expiry = loaded.expiries().into_iter().min_by_key(|certificate| certificate.not_after_seconds);
         format!("valid until {}", expiry.map(|certificate| certificate.not_after).unwrap_or_default())
     });
     checks.result(

@@ -3,13 +3,13 @@
 use super::{Checks, grant};
 use crate::config::store::StoreUrl;
 use crate::config::{Config, Site};
-use crate::run::chain;
 use crate::store;
 use camino::Utf8Path;
 use e2d_aws::{KmsKey, S3Store};
 use e2d_backup::catalogue;
 use e2d_backup::keys::{Keys, MasterKey as _, Secret};
 use e2d_backup::store::{RuleMode, Store as _, StoreError};
+use e2d_support::error::chain;
 
 const NAME: &str = "backup store";
 const REACH: &str = "check --snapshot-url, the AWS credentials and the network path to the store";

@@ -1,16 +1,16 @@
 //! A restore of the whole cluster: it goes back to an archive.
 //!
 //! The node that is asked writes the order into the store, and all carry it out: first they stop, and the newest state is kept as an archive as well (see
-//! [`crate::cli::ending`]).
+//! [`crate::cli::cluster_request`]).
 
 use super::RestoreArgs;
-use super::picture::Picture;
+use super::preview::Picture;
 use crate::admin::v1::end_request::Will;
 use crate::admin::v1::{EndRequest, StatusReply};
 use crate::cli::exit::Failure;
 use crate::cli::output::{note, print};
 use crate::cli::snapshot::Shelf;
-use crate::cli::{ask, ending};
+use crate::cli::{cluster_request, rpc};
 use crate::config::Site;
 use e2d_core::lineage::Recorded;
 
@@ -28,7 +28,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, shelf: &Shelf) -> R
     };
     let source = args.source(shelf).await?;
     let socket = args.store.site.socket(site);
-    let running = ask::status(&socket).await?;
+    let running = rpc::status(&socket).await?;
     let request = EndRequest {
         will: Will::Restore.into(),
         lost: args.lost.iter().map(ToString::to_string).collect(),
@@ -37,7 +37,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, shelf: &Shelf) -> R
         dry_run: !args.yes,
         force: false,
     };
-    let reply = ending::order(&socket, request).await?;
+    let reply = cluster_request::submit(&socket, request).await?;
     let mut picture = Picture::new(shelf, &source, Some(&running));
     picture.before = vec![format!("lineage {}, epoch {}, {}", lineage.lineage, lineage.epoch, lineage.state)];
     picture.before.extend(lineage.members.iter().map(|member| stands(member, &running)));
@@ -48,7 +48,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, shelf: &Shelf) -> R
         note("nothing was changed; to do it, add --yes");
         return Ok(());
     }
-    ending::follow(&socket, Will::Restore, reply.seq, args.output).await
+    cluster_request::follow(&socket, Will::Restore, reply.seq, args.output).await
 }
 
 /// Where a recorded member stands, as far as it is known here.

@@ -5,11 +5,11 @@
 //! is refused, and a failure or an interruption leaves nothing.
 
 use super::RestoreArgs;
-use super::picture::Picture;
+use super::preview::Picture;
 use super::source::Source;
-use crate::cli::ask;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::print;
+use crate::cli::rpc;
 use crate::cli::snapshot::{Shelf, exit_of, short};
 use crate::config::Site;
 use crate::restore::{Backup, BackupError, alone};
@@ -53,7 +53,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, shelf: &Shelf, fold
     let programs = found.and_then(|programs| programs.restore);
     let hint = "etcdutl 3.5.10 or newer restores, also for an older etcd; name its folder with --etcd-bin-dir";
     let programs = programs.map_err(|error| bad(IntoError::Programs(error), hint))?;
-    let running = ask::status(&args.store.site.socket(site)).await.ok();
+    let running = rpc::status(&args.store.site.socket(site)).await.ok();
 
     let bump = bump(shelf, source.listed)?;
     let raised = source.revision.0.saturating_add(i64::try_from(bump).unwrap_or(i64::MAX));

@@ -1,12 +1,12 @@
 //! `snapshot import`: what another program backed up becomes the beginning of a cluster.
 
-use super::act::scratch;
-use super::shelf::{Shelf, exit_of, short};
-use crate::cli::disk;
+use super::catalog::{Shelf, exit_of, short};
+use super::scratch;
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, print};
 use crate::config::Site;
 use crate::old::{self, ImportError};
+use crate::status::disk;
 use camino::Utf8Path;
 use e2d_backup::archive::{self, CheckError, Outcome};
 use e2d_backup::old::OldError;

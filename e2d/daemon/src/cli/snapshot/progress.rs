@@ -1,8 +1,8 @@
 //! Shows how far a large read has come: a bar on a terminal, a line now and then elsewhere; and that the daemon is still
 //! at what it was told, of which it says nothing before its end.
 
-use crate::cli::order;
 use crate::cli::output::note;
+use crate::status::text::duration;
 use e2d_backup::store::Version;
 use e2d_backup::store::{BoxFuture, Condition, Download, Key, Object, Page, Prefix, Span, Store, StoreError};
 use indicatif::{BinaryBytes, ProgressBar, ProgressStyle};
@@ -22,7 +22,7 @@ pub(super) async fn patiently<T>(work: impl Future<Output = T>, said: impl Fn(&s
     loop {
         match tokio::time::timeout(LINE_EVERY, &mut work).await {
             Ok(done) => return done,
-            Err(_) => said(&order::span(began.elapsed().as_secs())),
+            Err(_) => said(&duration(began.elapsed().as_secs())),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! `snapshot prune`: what no rule keeps.
 
-use super::shelf::{Shelf, exit_of};
+use super::catalog::{Shelf, exit_of};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, print};
 use crate::config::Site;

@@ -1,13 +1,13 @@
 //! `snapshot rewrap`: another master key, and the same archives.
 
-use super::shelf::{Shelf, exit_of};
+use super::catalog::{Shelf, exit_of};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
 use crate::config::Site;
-use crate::run::chain;
 use e2d_backup::keys::{KeyError, Rewrapped};
 use e2d_backup::store::StoreError;
 use e2d_backup::{secrets, segment};
+use e2d_support::error::chain;
 use serde::Serialize;
 
 /// Why not all is done. What was done stays.

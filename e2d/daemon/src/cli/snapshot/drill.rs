@@ -3,12 +3,11 @@
 //! It is what a node does by itself now and then. Where there is no cluster beside it, as on a machine that only has the store, there is nothing to
 //! compare with: then it shows that the backup restores, and how long that takes.
 
-use super::shelf::{Shelf, short};
+use super::catalog::{Shelf, short};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::Site;
 use crate::drill::{DrillError, Folder, Held, drill};
 use crate::restore::Backup;
-use crate::run::chain;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::archive::{Archive, DrillResult};
 use e2d_core::id::Revision;
@@ -16,6 +15,7 @@ use e2d_core::plan::drill::room_bytes;
 use e2d_etcd::client::{Client, Place};
 use e2d_etcd::programs::{self, FindError, Programs};
 use e2d_etcd::{durable, socket};
+use e2d_support::error::chain;
 use serde::Serialize;
 use std::io;
 

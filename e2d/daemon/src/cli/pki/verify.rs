@@ -1,25 +1,13 @@
-//! The verbs that look at certificates and change nothing.
+//! `e2d pki verify`.
 
 use super::{Hosts, hosts};
 use crate::cli::exit::Failure;
 use crate::cli::output::{self, Format, Table};
 use camino::Utf8PathBuf;
 use clap::Args;
-use e2d_pki::inspect::{inspect, json, problems, table};
+use e2d_pki::inspect::{inspect, problems};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
-
-/// Arguments of `pki inspect`.
-#[derive(Debug, Clone, Args)]
-#[command(after_help = "Example:\n  e2d pki inspect /etc/kubernetes/etcd/pki")]
-pub struct InspectArgs {
-    /// Files or folders to look at
-    #[arg(value_name = "PATH", default_value = ".")]
-    pub paths: Vec<Utf8PathBuf>,
-    /// How to print
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
-    pub output: Format,
-}
 
 /// Arguments of `pki verify`.
 #[derive(Debug, Clone, Args)]
@@ -47,16 +35,6 @@ struct ToMend(usize);
 #[error("there is neither a certificate nor a key")]
 struct NothingError;
 
-impl InspectArgs {
-    pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
-        let inspection = inspect(&self.paths, now);
-        output::print(&match self.output {
-            Format::Table => table(&inspection, now),
-            Format::Json => json(&inspection),
-        })
-    }
-}
-
 impl VerifyArgs {
     pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
         let hosts = self.hosts.clone().map_or_else(BTreeSet::new, |Hosts(hosts)| hosts);
@@ -83,3 +61,4 @@ impl VerifyArgs {
         }
     }
 }
+

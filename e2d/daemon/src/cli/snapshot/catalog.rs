@@ -252,7 +252,7 @@ mod tests {
     use super::*;
     use crate::cli::exit::Complaint;
     use crate::cli::output::Format;
-    use crate::cli::snapshot::rows;
+    use crate::cli::snapshot::list;
     use e2d_backup::store::MemoryStore;
 
     /// S22: a list that ends early says so, to people and to programs.
@@ -260,7 +260,7 @@ mod tests {
     fn archives_that_are_not_looked_at_are_counted() {
         let contents = Contents { left_out: 7, ..Contents::default() };
         let shelf = Shelf { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
-        let list = |format| rows::list(&shelf, format).ok().unwrap();
+        let list = |format| list::list(&shelf, format).ok().unwrap();
         assert!(list(Format::Table).contains("not looked at: 7 archives, all of them older"));
         let rows: serde_json::Value = serde_json::from_str(&list(Format::Json)).unwrap();
         assert_eq!(rows[0]["state"], "not looked at");

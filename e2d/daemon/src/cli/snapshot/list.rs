@@ -1,14 +1,12 @@
 //! How archives are shown.
 
-use super::practice::Practice;
-use super::shelf::{Item, Shelf, short};
+use super::catalog::{Item, Shelf};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, Table, json};
-use e2d_backup::archive::{Check, DrillResult, FOLDER, Manifest, Outcome};
+use e2d_backup::archive::{Check, FOLDER, Manifest, Outcome};
 use e2d_core::id::ArchiveId;
 use indicatif::BinaryBytes;
 use serde::Serialize;
-use std::time::Duration;
 
 /// One line of a list.
 #[derive(Serialize)]
@@ -74,7 +72,7 @@ impl Row {
             None => self.state.to_owned(),
         };
         [
-            self.id.map(|id| id.to_string().chars().take(super::shelf::SHOWN_DIGITS).collect()).unwrap_or_default(),
+            self.id.map(|id| id.to_string().chars().take(super::catalog::SHOWN_DIGITS).collect()).unwrap_or_default(),
             of(|manifest| manifest.epoch.to_string()),
             self.revision().map(|revision| revision.to_string()).unwrap_or_default(),
             of(|manifest| format!("{:.0}", manifest.created_at)),
@@ -159,53 +157,5 @@ pub(in crate::cli) fn holds(outcome: &Outcome) -> String {
             found.compact_revision,
             BinaryBytes(found.in_use_bytes)
         ),
-    }
-}
-
-/// What a read-back found.
-pub(super) fn verdict(
-    item: Item<'_>,
-    outcome: &Outcome,
-    practice: Option<&Practice>,
-    recorded: bool,
-    format: Format,
-) -> Result<String, Failure> {
-    #[derive(Serialize)]
-    struct Verdict<'a> {
-        id: ArchiveId,
-        #[serde(flatten)]
-        outcome: &'a Outcome,
-        recorded: bool,
-        #[serde(skip_serializing_if = "Option::is_none")]
-        drill: Option<&'a Practice>,
-    }
-    match format {
-        Format::Json => json(&Verdict { id: item.archive().id, outcome, recorded, drill: practice }),
-        Format::Table => {
-            let sound = if matches!(outcome, Outcome::Sound(_)) { "sound, " } else { "" };
-            let drilled = practice.map(drilled).unwrap_or_default();
-            Ok(format!("{}  {sound}{}\n{drilled}", short(item.archive()), holds(outcome)))
-        }
-    }
-}
-
-/// What came of restoring it for practice.
-fn drilled(Practice { revision, result, uncompared }: &Practice) -> String {
-    let seconds = |ms: u64| Duration::from_millis(ms).as_secs_f64();
-    match (result, uncompared) {
-        (DrillResult::Failed { reason }, _) => format!("restored for practice, it failed: {reason}\n"),
-        (DrillResult::Equal(took), uncompared) => {
-            let compared = uncompared.as_ref().map_or_else(
-                || "it is what the cluster held".to_owned(),
-                |why| format!("it was compared with no cluster: {why}"),
-            );
-            format!(
-                "restored for practice to revision {revision} in {:.1} s (fetched in {:.1} s, restored in {:.1} s, served after {:.1} s); {compared}\n",
-                seconds(took.total_ms()),
-                seconds(took.fetch_ms),
-                seconds(took.restore_ms),
-                seconds(took.start_ms)
-            )
-        }
     }
 }
