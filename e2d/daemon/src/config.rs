@@ -1,10 +1,9 @@
-//! Configuration: what the operator said, resolved once into values that cannot contradict themselves.
+//! Parses and validates the configuration.
 //!
-//! Flags come before `E2D_*` variables, those before `--config FILE`, that before defaults. One table,
-//! [`keys`], declares every key. [`parse`] understands what was [`Given`]; [`Draft::settle`] adds this
-//! machine's address. What is wrong is a [`Problem`] with its key, its place, its value and a hint
-//! (S22); what this version does not do is refused, never ignored. Nothing here opens a file that a
-//! value names, and nothing opens a port.
+//! Precedence is flags, then `E2D_*` environment variables, then `--config FILE`, then defaults. [`keys`] declares
+//! every key. [`parse`] validates the [`Given`] input, and [`Draft::settle`] adds this host's address. Each [`Problem`]
+//! names the key, its source and its value, and has a hint (S22). Unsupported settings are rejected, never ignored.
+//! This module opens no ports, and no file but the configuration file.
 
 pub mod address;
 pub mod bytes;

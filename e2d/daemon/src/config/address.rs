@@ -1,8 +1,7 @@
-//! Addresses as an operator writes them. Nothing here resolves a name or opens a socket.
+//! Parses listen and seed addresses, without DNS lookups.
 //!
-//! `10.0.0.5`, `10.0.0.5:2379`, `:2379`, `[fd00::5]:2379` and `fd00::5` are all understood. A listening
-//! address without a host, or with `0.0.0.0` or `[::]`, means the address of `--host`, as it did in the
-//! old program: what is advertised to the others must be one address.
+//! Accepted forms are `10.0.0.5`, `10.0.0.5:2379`, `:2379`, `[fd00::5]:2379` and `fd00::5`. As in Go e2d, a missing or
+//! wildcard listen IP means `--host`, because the address is also advertised.
 
 use super::problem::Fault;
 use std::fmt;
@@ -58,11 +57,11 @@ impl fmt::Display for Seed {
 /// Reads the address that the other nodes reach this one by.
 pub fn host(text: &str) -> Result<IpAddr, Fault> {
     let ip = ip(text.trim_start_matches('[').trim_end_matches(']'))?;
-    let fault = |reason| Err(Fault::with_hint(reason, "name the one address that the other nodes reach this one by"));
+    let fault = |reason| Err(Fault::with_hint(reason, "use the IP address at which other nodes reach this node"));
     let broadcast = matches!(ip, IpAddr::V4(v4) if v4.is_broadcast());
     match ip {
-        _ if ip.is_unspecified() => fault("stands for every address"),
-        _ if ip.is_multicast() || broadcast => fault("is not the address of one machine"),
+        _ if ip.is_unspecified() => fault("a wildcard address cannot be advertised"),
+        _ if ip.is_multicast() || broadcast => fault("not a unicast address"),
         _ => Ok(ip),
     }
 }
@@ -70,7 +69,7 @@ pub fn host(text: &str) -> Result<IpAddr, Fault> {
 /// Reads where to listen; on `default_port` where the text has none.
 pub fn listen(text: &str, default_port: u16) -> Result<Listen, Fault> {
     if text.is_empty() {
-        return Err(Fault::new("neither an address nor a port"));
+        return Err(Fault::new("missing address or port"));
     }
     let (name, port) = split(text)?;
     let port = port.unwrap_or(default_port);
@@ -115,11 +114,11 @@ fn ip(text: &str) -> Result<IpAddr, Fault> {
 /// Splits `host:port`, `[v6]:port`, `:port`, `host` and a bare IPv6 address.
 fn split(text: &str) -> Result<(&str, Option<u16>), Fault> {
     if let Some(rest) = text.strip_prefix('[') {
-        let (inside, after) = rest.split_once(']').ok_or_else(|| Fault::new("a [ without its ]"))?;
+        let (inside, after) = rest.split_once(']').ok_or_else(|| Fault::new("missing closing bracket"))?;
         return match after.strip_prefix(':') {
             Some(digits) => Ok((inside, Some(port(digits)?))),
             None if after.is_empty() => Ok((inside, None)),
-            None => Err(Fault::new("text after the ]")),
+            None => Err(Fault::new("unexpected text after the closing bracket")),
         };
     }
     match text.split_once(':') {
@@ -165,16 +164,16 @@ mod tests {
     #[test]
     fn what_is_wrong_with_a_listening_address_is_said() {
         for (text, reason) in [
-            ("", "neither an address nor a port"),
+            ("", "missing address or port"),
             ("node1:2379", "\"node1\" is not an IP address"),
             ("10.0.0.5:0", "\"0\" is not a port from 1 to 65535"),
             ("10.0.0.5:70000", "\"70000\" is not a port from 1 to 65535"),
             ("10.0.0.5:+1", "\"+1\" is not a port from 1 to 65535"),
             ("10.0.0.5:", "\"\" is not a port from 1 to 65535"),
-            ("[fd00::5", "a [ without its ]"),
-            ("[fd00::5]2379", "text after the ]"),
-            ("224.0.0.1:2379", "is not the address of one machine"),
-            ("255.255.255.255", "is not the address of one machine"),
+            ("[fd00::5", "missing closing bracket"),
+            ("[fd00::5]2379", "unexpected text after the closing bracket"),
+            ("224.0.0.1:2379", "not a unicast address"),
+            ("255.255.255.255", "not a unicast address"),
         ] {
             assert_eq!(listen(text, 1).unwrap_err().reason, reason, "{text}");
         }
@@ -183,7 +182,7 @@ mod tests {
     #[test]
     fn a_host_is_one_address() {
         assert!(host("10.0.0.5").is_ok() && host("::1").is_ok() && host("[::1]").is_ok());
-        assert_eq!(host("0.0.0.0").unwrap_err().reason, "stands for every address");
+        assert_eq!(host("0.0.0.0").unwrap_err().reason, "a wildcard address cannot be advertised");
         assert!(host("localhost").is_err() && host("10.0.0.5:1").is_err() && host("").is_err());
     }
 

@@ -1,7 +1,7 @@
-//! Sizes in bytes as an operator writes them.
+//! Parses byte sizes.
 //!
-//! A bare number is bytes. `KiB`, `MiB`, `GiB`, `TiB` are powers of 1024, `kB`, `MB`, `GB`, `TB` powers
-//! of 1000. A lone `G` is refused: half of its readers would take it for the other one.
+//! A bare number is bytes. `KiB` to `TiB` are powers of 1024, and `kB` to `TB` powers of 1000. `G` alone is ambiguous
+//! and is rejected.
 
 use super::problem::Fault;
 use std::ops::RangeInclusive;
@@ -36,7 +36,7 @@ fn parse(text: &str) -> Result<u64, Fault> {
     let end = text.find(|c: char| !c.is_ascii_digit()).unwrap_or(text.len());
     let (number, unit) = text.split_at(end);
     if number.is_empty() {
-        return Err(Fault::new("does not begin with a whole number"));
+        return Err(Fault::new("expected a non-negative integer"));
     }
     let unit = unit.strip_prefix(' ').unwrap_or(unit);
     let Some((_, scale)) = UNITS.iter().find(|(name, _)| name.eq_ignore_ascii_case(unit)) else {
@@ -71,9 +71,9 @@ mod tests {
         let reason = |text| parse(text).unwrap_err().reason;
         assert_eq!(reason("8G"), "unknown unit \"G\"");
         assert_eq!(reason("1.5GiB"), "unknown unit \".5GiB\"");
-        assert_eq!(reason("GiB"), "does not begin with a whole number");
-        assert_eq!(reason(""), "does not begin with a whole number");
-        assert_eq!(reason("-1"), "does not begin with a whole number");
+        assert_eq!(reason("GiB"), "expected a non-negative integer");
+        assert_eq!(reason(""), "expected a non-negative integer");
+        assert_eq!(reason("-1"), "expected a non-negative integer");
         assert_eq!(reason("99999999999999999999"), "too large");
         assert_eq!(reason("18446744073709551615TiB"), "too large");
         assert_eq!(within(10..=20, "9").unwrap_err().reason, "too small");

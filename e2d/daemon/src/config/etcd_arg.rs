@@ -1,8 +1,7 @@
-//! Flags that are handed to etcd as they are.
+//! Parses `--etcd-arg`.
 //!
-//! Which flags are not the operator's to give is [`Extra`]'s to say, and nobody else's. Here is only
-//! which key of ours to use instead. Whether etcd knows a flag depends on its version: it is asked when
-//! the daemon starts.
+//! [`Extra`] decides which etcd flags e2d manages; this module suggests the e2d key to use instead. The daemon checks
+//! at startup that the installed etcd supports each flag.
 
 use super::problem::Fault;
 use e2d_etcd::launch::{Extra, ExtraError};
@@ -37,8 +36,8 @@ pub(super) fn parse(text: &str) -> Result<String, Fault> {
         Err(ExtraError::Malformed { .. }) => Err(Fault::new("not of the form FLAG=VALUE")),
         Err(ExtraError::Owned { flag }) => {
             let instead = INSTEAD.iter().find(|(owned, _)| *owned == flag).map(|(_, instead)| *instead);
-            let hint = instead.unwrap_or("leave it out; e2d knows what it has to be");
-            Err(Fault::with_hint(format!("e2d sets etcd's {flag} itself"), hint))
+            let hint = instead.unwrap_or("remove this flag");
+            Err(Fault::with_hint(format!("e2d manages etcd's --{flag}"), hint))
         }
         Err(error @ ExtraError::Twice { .. }) => Err(Fault::new(error.to_string())),
     }

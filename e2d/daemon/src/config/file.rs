@@ -1,7 +1,5 @@
-//! The configuration file.
-//!
-//! TOML, flat: each key is a flag's name. Only the form is checked here; what a value means is
-//! `resolve`'s to say. A file that is too large is not read.
+//! Reads the size-limited, flat TOML configuration file. This module checks syntax and key names; `resolve` validates
+//! the values.
 
 use super::key::{Decl, Places};
 use super::keys;
@@ -110,24 +108,24 @@ fn scalar(value: &Spanned<DeValue<'_>>) -> Result<String, (String, &'static str)
         DeValue::String(text) => Ok(text.as_ref().to_owned()),
         DeValue::Integer(number) => Ok(number.to_string()),
         DeValue::Boolean(truth) => Ok(truth.to_string()),
-        DeValue::Float(number) => wrong(number.as_str(), "a fraction; write it as a text in quotes"),
-        DeValue::Datetime(time) => wrong(&time.to_string(), "a date"),
-        DeValue::Array(_) => wrong("[...]", "a list, where one value is expected"),
-        DeValue::Table(_) => wrong("{...}", "a table, where one value is expected"),
+        DeValue::Float(number) => wrong(number.as_str(), "unexpected float, use a quoted string"),
+        DeValue::Datetime(time) => wrong(&time.to_string(), "unexpected date"),
+        DeValue::Array(_) => wrong("[...]", "expected a single value, found an array"),
+        DeValue::Table(_) => wrong("{...}", "expected a single value, found a table"),
     }
 }
 
 fn unknown_hint(text: &str) -> String {
     if let Some(key) = keys::all().find(|key| key.old_names.contains(&text)) {
-        return format!("in the file it is spelled {}", key.name);
+        return format!("rename it to {}", key.name);
     }
     if let Some(key) = keys::all().find(|key| key.name == text) {
-        return format!("{} is not a key of the file; say it as --{}", key.name, key.name);
+        return format!("{} cannot be set in the file; pass --{}", key.name, key.name);
     }
     let candidates = keys::all().filter(|key| key.places == Places::All).map(|key| key.name);
     match spelling::nearest(text, candidates) {
         Some(near) => format!("did you mean {near}?"),
-        None => "the keys are the flags of `e2d run --help`, without dashes and without sections".into(),
+        None => "use the flag names from `e2d run --help`, without the leading `--` and without sections".into(),
     }
 }
 
@@ -171,8 +169,8 @@ mod tests {
             said,
             [
                 "unknown key \"snapshot_url\" (file e2d.toml:2); did you mean snapshot-url?",
-                "unknown key \"verbose\" (file e2d.toml:3); verbose is not a key of the file; say it as --verbose",
-                "unknown key \"snapshot-backup-url\" (file e2d.toml:4); in the file it is spelled snapshot-url",
+                "unknown key \"verbose\" (file e2d.toml:3); verbose cannot be set in the file; pass --verbose",
+                "unknown key \"snapshot-backup-url\" (file e2d.toml:4); rename it to snapshot-url",
             ]
         );
     }
@@ -188,9 +186,9 @@ mod tests {
         let problem =
             ConfigFile::new("e2d.toml", "host = \"::1\"\naws-secret-key = hunter2\n").entries().err().unwrap();
         let text = format!("{problem} {problem:?}");
-        assert!(text.starts_with("file e2d.toml:2 is not TOML: ") && !text.contains("hunter2"), "{text}");
+        assert!(text.starts_with("file e2d.toml:2 is not valid TOML: ") && !text.contains("hunter2"), "{text}");
         let twice = ConfigFile::new("e2d.toml", "host = \"::1\"\nhost = \"::2\"\n").entries().err().unwrap();
-        assert!(twice.to_string().starts_with("file e2d.toml:2 is not TOML: "), "{twice}");
+        assert!(twice.to_string().starts_with("file e2d.toml:2 is not valid TOML: "), "{twice}");
     }
 
     #[test]

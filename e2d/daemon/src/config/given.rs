@@ -1,10 +1,8 @@
-//! What was said, before it is understood: flags, variables and the file.
+//! Raw configuration input: flags, environment variables and the file.
 //!
-//! For each key the first of flag, variable, file that says anything wins; lists are not merged. An
-//! *empty variable* says nothing, since unit and environment files are full of `E2D_X=`; an empty flag
-//! or line of the file is a value, and hardly ever an allowed one. A variable `E2D_*` that no key has is
-//! warned about and otherwise ignored: the environment is shared with other programs and with other
-//! versions of this one, and must not keep a node from starting after an upgrade or a way back.
+//! The first of these sources that sets a key wins, and lists are not merged. An empty variable counts as unset,
+//! because environment files often contain `E2D_X=`. An unknown `E2D_*` variable is only a warning, so that a node
+//! still starts after an upgrade or a rollback.
 
 use super::file::{ConfigFile, Entry};
 use super::key::{Decl, Key, Shape};
@@ -96,7 +94,7 @@ impl Given {
             .filter(|name| !known.iter().any(|variable| variable == name))
             .map(|name| Warning {
                 message: format!(
-                    "the variable {:?} is not known and has no effect",
+                    "unknown environment variable {:?} is ignored",
                     name.chars().take(80).collect::<String>()
                 ),
                 hint: match spelling::nearest(&name, known.iter().map(String::as_str)) {

@@ -1,4 +1,4 @@
-//! The least IAM policy that a configuration needs.
+//! Generates the least-privilege IAM policy for a configuration.
 
 use super::Draft;
 use super::discovery::{Discovery, Hooks};

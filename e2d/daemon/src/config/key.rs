@@ -1,8 +1,7 @@
-//! How a key is declared.
+//! Types for declaring a configuration key.
 //!
-//! A [`Decl`] is all that is said about one key: the flags, the environment variables, the line in
-//! the file, the reference page and the manual are made from it, so that they cannot disagree. A
-//! [`Key`] adds how its text is read, which ties the key to a type.
+//! A [`Decl`] is the single source of a key's flags, environment variables, file syntax and documentation. A [`Key`]
+//! adds the parser for its value.
 
 use super::problem::Fault;
 use std::fmt::Write as _;
@@ -50,9 +49,9 @@ impl Section {
             Self::Network => "Network",
             Self::Security => "Security",
             Self::Etcd => "etcd",
-            Self::Snapshots => "Snapshots",
-            Self::Refused => "Refused",
-            Self::Log => "Log",
+            Self::Snapshots => "Backups",
+            Self::Refused => "Removed",
+            Self::Log => "Logging",
         }
     }
 }
@@ -304,10 +303,10 @@ impl Decl {
         match self.effect {
             Effect::Works => {}
             Effect::Later(hint) => {
-                let _ = write!(text, "\n\nRefused in this version: {hint}.");
+                let _ = write!(text, "\n\nNot supported in this version: {hint}.");
             }
             Effect::Gone(hint) => {
-                let _ = write!(text, "\n\nRefused: {hint}.");
+                let _ = write!(text, "\n\nNo longer configurable: {hint}.");
             }
         }
         let _ = write!(text, "\n\n[allowed: {}]", self.allowed);
@@ -316,7 +315,7 @@ impl Decl {
         }
         let variables: Vec<_> = self.variables().collect();
         if !variables.is_empty() {
-            let _ = write!(text, "\n[variable: {}]", variables.join(" or "));
+            let _ = write!(text, "\n[env: {}]", variables.join(" or "));
         }
         text
     }

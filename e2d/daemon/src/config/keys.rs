@@ -1,8 +1,7 @@
-//! The table of every key.
+//! Declares every configuration key.
 //!
-//! A key exists because it stands here: its flag, its variables, its line in the file, the reference
-//! page, the default file and the manual all follow from its entry. Names and defaults of the old
-//! program are kept where they were not faults.
+//! Flags, environment variables, file keys, the reference page, the sample file and the man pages are generated from
+//! these declarations. Go e2d's names and defaults are kept unless they were unsafe.
 
 mod cluster;
 mod etcd;

@@ -1,7 +1,7 @@
-//! Who may listen where, and with which keys (S18).
+//! Validates listen addresses against the TLS configuration (S18).
 //!
-//! A [`Network`] can only be built closed: every address is loopback, or there are keys, or the operator
-//! said `--insecure`. Files are named here, not opened.
+//! A [`Network`] exists only if all addresses are loopback, TLS is configured, or `--insecure` is set. Certificate
+//! files are not opened here.
 
 use super::key::Decl;
 use super::keys;

@@ -1,8 +1,7 @@
-//! What can be wrong with a configuration, and what to do about it.
+//! Configuration errors and their hints.
 //!
-//! Every problem names the key, where its value came from, the value unless it is a secret, and what
-//! is allowed. All problems that can be seen together are told together, so that nobody meets them one
-//! by one. A refused configuration has changed nothing: no file was written and no socket opened.
+//! Each error names the key, the source of the value, the value unless it is secret, and the allowed values. Errors are
+//! collected and reported together, before any file is written or socket opened.
 
 use super::key::{Decl, Effect};
 use super::route::RouteError;
@@ -86,7 +85,7 @@ pub enum Problem {
         hint: String,
     },
     /// A value that asks for what this version does not do.
-    #[error("{key} = {shown} ({origin}) is refused: {reason}", key = key.name)]
+    #[error("{key} = {shown} ({origin}) is not supported: {reason}", key = key.name)]
     Unsupported {
         /// Whose value.
         key: &'static Decl,
@@ -100,7 +99,7 @@ pub enum Problem {
         hint: String,
     },
     /// Two spellings of one key, at the same place, with different values.
-    #[error("{key} is said twice with different values: {first} and {second}", key = key.name)]
+    #[error("{key} has conflicting values from {first} and {second}", key = key.name)]
     Conflict {
         /// Which key.
         key: &'static Decl,
@@ -120,7 +119,7 @@ pub enum Problem {
         hint: String,
     },
     /// The configuration file could not be read.
-    #[error("the configuration file {} could not be read", path.display())]
+    #[error("cannot read configuration file {}", path.display())]
     FileUnreadable {
         /// Which file.
         path: PathBuf,
@@ -128,7 +127,7 @@ pub enum Problem {
         source: std::io::Error,
     },
     /// The configuration file is larger than any that makes sense.
-    #[error("the configuration file {} has more than {limit_bytes} bytes", path.display())]
+    #[error("configuration file {} is larger than {limit_bytes} bytes", path.display())]
     FileTooLarge {
         /// Which file.
         path: PathBuf,
@@ -136,7 +135,7 @@ pub enum Problem {
         limit_bytes: u64,
     },
     /// The configuration file is not TOML.
-    #[error("{origin} is not TOML: {reason}")]
+    #[error("{origin} is not valid TOML: {reason}")]
     FileMalformed {
         /// Which line.
         origin: Origin,
@@ -144,7 +143,7 @@ pub enum Problem {
         reason: String,
     },
     /// A listening address beyond loopback without keys (S18).
-    #[error("{key} = {address} ({origin}) is reachable from other machines, and there are no keys", key = key.name)]
+    #[error("{key} = {address} ({origin}) is not a loopback address, and TLS is not configured", key = key.name)]
     BeyondLoopback {
         /// Which address.
         key: &'static Decl,
@@ -154,7 +153,7 @@ pub enum Problem {
         address: String,
     },
     /// Some of the files that mutual TLS needs, but not all.
-    #[error("the set of keys is incomplete: {given} without {missing}")]
+    #[error("incomplete TLS configuration: {given} set without {missing}")]
     IncompleteKeys {
         /// What was given.
         given: String,
@@ -162,7 +161,7 @@ pub enum Problem {
         missing: String,
     },
     /// One half of an AWS access key.
-    #[error("{given} is given without {missing}")]
+    #[error("{given} is set without {missing}")]
     HalfKey {
         /// What was given.
         given: String,
@@ -170,7 +169,7 @@ pub enum Problem {
         missing: String,
     },
     /// Backups are to be encrypted, and there is no key.
-    #[error("snapshot-encryption ({origin}) needs a key")]
+    #[error("snapshot-encryption ({origin}) is enabled without a matching master key")]
     NoArchiveKey {
         /// Who said so.
         origin: Origin,
@@ -184,7 +183,7 @@ pub enum Problem {
         origin: Origin,
     },
     /// Two services on one address.
-    #[error("{first} and {second} are both {address}", first = first.name, second = second.name)]
+    #[error("{first} and {second} both listen on {address}", first = first.name, second = second.name)]
     SameAddress {
         /// One key.
         first: &'static Decl,
@@ -194,7 +193,7 @@ pub enum Problem {
         address: String,
     },
     /// etcd refuses such an election timeout.
-    #[error("etcd-election-ms is {election_ms}, less than five times etcd-heartbeat-ms, which is {heartbeat_ms}")]
+    #[error("etcd-election-ms ({election_ms}) must be at least five times etcd-heartbeat-ms ({heartbeat_ms})")]
     ElectionTooShort {
         /// The election timeout in milliseconds.
         election_ms: u64,
@@ -202,10 +201,10 @@ pub enum Problem {
         heartbeat_ms: u64,
     },
     /// The flags for etcd contradict each other.
-    #[error("the values of etcd-arg contradict each other")]
+    #[error("etcd-arg has conflicting values")]
     EtcdArgs(#[source] ExtraError),
     /// The machine's own address could not be found.
-    #[error("host is not set, and the default route has no address")]
+    #[error("host is not set and cannot be detected from the default route")]
     NoHost(#[source] RouteError),
 }
 
@@ -233,27 +232,30 @@ impl Problem {
             Self::BadValue { hint, .. } | Self::Unsupported { hint, .. } | Self::UnknownKey { hint, .. } => {
                 hint.clone()
             }
-            Self::Conflict { key, .. } => format!("keep only {}", key.name),
-            Self::FileUnreadable { .. } => "name an existing, readable file with --config or E2D_CONFIG".into(),
-            Self::FileTooLarge { .. } => "is this really the configuration file?".into(),
-            Self::FileMalformed { .. } => "`e2d generate config` prints a file to start from".into(),
-            Self::BeyondLoopback { .. } => "give ca-cert, ca-key, peer-cert, peer-key, server-cert and server-key \
-                 (`e2d pki` makes them), or listen on 127.0.0.1, or accept an open etcd with --insecure"
+            Self::Conflict { key, .. } => format!("set {} only once", key.name),
+            Self::FileUnreadable { .. } => "set --config or E2D_CONFIG to a readable file".into(),
+            Self::FileTooLarge { .. } => "check the path in --config or E2D_CONFIG".into(),
+            Self::FileMalformed { .. } => "fix that line; `e2d generate config` prints a sample file".into(),
+            Self::BeyondLoopback { .. } => "set ca-cert, ca-key, peer-cert, peer-key, server-cert and server-key \
+                (`e2d pki init` and `e2d pki gencerts` create them), listen on 127.0.0.1, or allow unauthenticated \
+                access with --insecure"
                 .into(),
-            Self::IncompleteKeys { .. } => "give all of them, or none; `e2d pki` makes them".into(),
-            Self::HalfKey { .. } => "give both, or none: then they are found as AWS's own tools find them".into(),
+            Self::IncompleteKeys { .. } => "set all of them or none; `e2d pki gencerts` issues certificates".into(),
+            Self::HalfKey { .. } => "set both, or neither to use the AWS default credential chain".into(),
             Self::NoArchiveKey { .. } => {
-                "name one with --snapshot-key-file, --snapshot-passphrase-file or --snapshot-kms-key: backups do not depend on \
-                the authority's key any more"
+                "set --snapshot-key-file, --snapshot-passphrase-file or --snapshot-kms-key; the backup key is no \
+                 longer derived from the CA key"
                     .into()
             }
-            Self::NoPeers { .. } => "list them: --bootstrap-addrs 10.0.0.1,10.0.0.2,10.0.0.3; or, on EC2, set --peer-discovery".into(),
-            Self::SameAddress { second, .. } => format!("give {} another port", second.name),
+            Self::NoPeers { .. } => {
+                "set --bootstrap-addrs 10.0.0.1,10.0.0.2,10.0.0.3, or --peer-discovery on EC2".into()
+            }
+            Self::SameAddress { second, .. } => format!("use a different port for {}", second.name),
             Self::ElectionTooShort { heartbeat_ms, .. } => {
                 format!("set etcd-election-ms to {} or more", heartbeat_ms.saturating_mul(5))
             }
-            Self::EtcdArgs(_) => "keep one of them".into(),
-            Self::NoHost(_) => "wait for the network, or name the address with --host".into(),
+            Self::EtcdArgs(_) => "pass each etcd flag only once".into(),
+            Self::NoHost(_) => "retry once the network is up, or set --host".into(),
         }
     }
 
@@ -266,7 +268,7 @@ impl Problem {
 
 /// A configuration that is not used, with everything that is wrong about it; never empty.
 #[derive(Debug, thiserror::Error)]
-#[error("the configuration is refused")]
+#[error("invalid configuration")]
 pub struct Refused {
     /// In the order in which they were found.
     pub problems: Vec<Problem>,
@@ -309,7 +311,7 @@ fn shown(key: &Decl, text: &str) -> String {
         return format!("{text:?}");
     }
     let start: String = text.chars().take(SHOWN_CHARS).collect();
-    format!("{start:?} (cut)")
+    format!("{start:?} (truncated)")
 }
 
 /// The key's example, spelled as where the bad value was said.

@@ -1,8 +1,6 @@
-//! From what was said to a configuration, once.
+//! Resolves raw input into a validated configuration.
 //!
-//! [`parse`] is a function of what was said and nothing else: it reads no file, no clock and no
-//! network. [`Draft::settle`] adds the one thing that only the machine knows, its own address. All
-//! problems that one of the two can see are reported together.
+//! [`parse`] is pure. [`Draft::settle`] adds the host's own address. Each reports all errors that it finds together.
 
 mod parts;
 mod reader;

@@ -1,9 +1,7 @@
-//! The machine's own address: that of the default route's interface.
+//! Detects the source address of the default route, for use when `--host` is not set.
 //!
-//! The kernel is asked which address it would send from, by connecting a UDP socket, which sends
-//! nothing. So the answer follows the kernel's own choice among several interfaces and addresses,
-//! where the old program took the first that it met. It is the only step of configuration that
-//! touches the network, and it is taken only when keys are given and `--host` is not.
+//! Connecting a UDP socket sends nothing, but makes the kernel select the source address. Go e2d used the first
+//! interface address instead.
 
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
@@ -19,10 +17,10 @@ const ELSEWHERE: [(IpAddr, IpAddr); 2] = [
 #[derive(Debug, thiserror::Error)]
 pub enum RouteError {
     /// The kernel knows no way out.
-    #[error("there is no default route")]
+    #[error("no default route")]
     NoRoute(#[source] io::Error),
     /// The kernel would send from an address that nobody else can reach.
-    #[error("the default route's address is {0}, which no other machine can reach")]
+    #[error("the default route's source address {0} is not reachable from other hosts")]
     Unreachable(IpAddr),
 }
 

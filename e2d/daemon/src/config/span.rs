@@ -1,7 +1,4 @@
-//! Lengths of time as an operator writes them.
-//!
-//! Go's syntax, which the old program used, with days and weeks: `90s`, `1h30m`, `1.5h`, `2w`. A day
-//! is 24 hours. Nothing here reads a clock.
+//! Parses durations in Go's syntax, extended with days (24 hours) and weeks: `90s`, `1h30m`, `1.5h`, `2w`.
 
 use super::problem::Fault;
 use std::time::Duration;
@@ -34,7 +31,7 @@ pub fn parse(text: &str) -> Result<Duration, Fault> {
     }
     let mut rest = text.strip_prefix('+').unwrap_or(text);
     if rest.is_empty() {
-        return Err(Fault::new("no number"));
+        return Err(Fault::new("missing number"));
     }
     let mut nanos: u128 = 0;
     while !rest.is_empty() {
@@ -50,7 +47,7 @@ fn component(text: &str) -> Result<(u128, &str), Fault> {
     let (whole, rest) = digits(text);
     let (fraction, rest) = rest.strip_prefix('.').map_or(("", rest), digits);
     if whole.is_empty() && fraction.is_empty() {
-        return Err(Fault::new(format!("no number before {rest:?}")));
+        return Err(Fault::new(format!("missing number before {rest:?}")));
     }
     let end = rest.find(|c: char| c.is_ascii_digit() || c == '.').unwrap_or(rest.len());
     let (unit, rest) = rest.split_at(end);
@@ -79,7 +76,7 @@ fn unit_nanos(unit: &str) -> Result<u128, Fault> {
         "h" => Duration::from_hours(1),
         "d" => Duration::from_hours(24),
         "w" => Duration::from_hours(7 * 24),
-        "" => return Err(Fault::new("a number without a unit")),
+        "" => return Err(Fault::new("missing unit")),
         other => return Err(Fault::new(format!("unknown unit {other:?}"))),
     };
     Ok(span.as_nanos())
@@ -120,14 +117,14 @@ mod tests {
 
     #[test]
     fn what_is_wrong_is_said() {
-        assert_eq!(reason("90"), "a number without a unit");
-        assert_eq!(reason("1h30"), "a number without a unit");
+        assert_eq!(reason("90"), "missing unit");
+        assert_eq!(reason("1h30"), "missing unit");
         assert_eq!(reason("5 s"), "unknown unit \" s\"");
         assert_eq!(reason("5y"), "unknown unit \"y\"");
-        assert_eq!(reason("h"), "no number before \"h\"");
-        assert_eq!(reason("."), "no number before \"\"");
-        assert_eq!(reason(""), "no number");
-        assert_eq!(reason("+"), "no number");
+        assert_eq!(reason("h"), "missing number before \"h\"");
+        assert_eq!(reason("."), "missing number before \"\"");
+        assert_eq!(reason(""), "missing number");
+        assert_eq!(reason("+"), "missing number");
         assert_eq!(reason("-5s"), "negative");
         assert_eq!(reason("999999999999999999999999999999999999999999h"), "too long");
         assert_eq!(reason("18446744073709551615w"), "too long");

@@ -1,4 +1,4 @@
-//! Where backups go.
+//! Parses the backup store URL.
 
 use super::problem::Fault;
 use camino::Utf8PathBuf;
@@ -15,7 +15,7 @@ pub enum StoreUrl {
     Bucket(Bucket),
 }
 
-/// Reads `file://DIR/`, `s3://BUCKET/FOLDER/`, each with or without the last slash, or `none`.
+/// Reads `file://DIR/`, `s3://BUCKET/PREFIX/`, each with or without the last slash, or `none`.
 ///
 /// What follows `file://` is the folder as it is, with no host part and no percent signs to decode, as
 /// in the old program: `file://backups/` is relative, `file:///backups/` is not.
@@ -27,19 +27,19 @@ pub fn parse(text: &str) -> Result<StoreUrl, Fault> {
         return Err(Fault::new("not a URL"));
     };
     match scheme {
-        "file" if rest.contains('\0') => Err(Fault::new("holds a zero byte")),
-        "file" if rest.is_empty() => Err(Fault::new("names no folder")),
+        "file" if rest.contains('\0') => Err(Fault::new("contains a NUL byte")),
+        "file" if rest.is_empty() => Err(Fault::new("missing directory")),
         "file" => match rest.trim_end_matches('/') {
-            "" => Err(Fault::new("names the root folder")),
+            "" => Err(Fault::new("the root directory is not allowed")),
             folder => Ok(StoreUrl::Folder(folder.into())),
         },
         "s3" => Bucket::new(rest).map(StoreUrl::Bucket).map_err(|error| Fault::new(error.to_string())),
         "http" | "https" if rest.contains("digitaloceanspaces.com") => {
-            let hint = "name the bucket as s3://BUCKET/FOLDER/ and its server by AWS_ENDPOINT_URL".to_owned();
-            let fault = Fault::unsupported("addresses of DigitalOcean Spaces are not supported any more");
+            let hint = "use s3://BUCKET/PREFIX/ and set AWS_ENDPOINT_URL to the server".to_owned();
+            let fault = Fault::unsupported("DigitalOcean Spaces URLs are no longer accepted");
             Err(Fault { hint: Some(hint), ..fault })
         }
-        _ => Err(Fault::new("unknown kind of store")),
+        _ => Err(Fault::new("unknown URL scheme")),
     }
 }
 

@@ -1,4 +1,4 @@
-//! What holds for the whole of configuration.
+//! Tests of configuration precedence, validation and Go e2d compatibility.
 
 use super::*;
 use crate::config::key::{Default, Effect, Places, Section};
@@ -102,10 +102,7 @@ fn both_spellings_of_the_snapshot_url() {
     assert_eq!(store(&flags(&same)), folder("b"));
     assert_eq!(
         store(&flags(&[("snapshot-url", "file://b/"), ("snapshot-backup-url", "file://c/")])),
-        Err(vec![
-            "snapshot-url is said twice with different values: flag --snapshot-url and flag --snapshot-backup-url"
-                .into()
-        ])
+        Err(vec!["snapshot-url has conflicting values from flag --snapshot-url and flag --snapshot-backup-url".into()])
     );
     let variables = [("E2D_SNAPSHOT_URL", "file://b/"), ("E2D_SNAPSHOT_BACKUP_URL", "file://c/")];
     assert!(store(&given(&[], &variables, "")).is_err());
@@ -136,7 +133,7 @@ fn without_keys_nothing_beyond_loopback() {
         assert_eq!(
             resolve(&flags(&said)).unwrap_err(),
             [format!(
-                "{service} = 10.0.0.1:99 (flag --{service}) is reachable from other machines, and there are no keys"
+                "{service} = 10.0.0.1:99 (flag --{service}) is not a loopback address, and TLS is not configured"
             )]
         );
         let config = resolve(&flags(&[said[0], ("insecure", "true")])).unwrap();
@@ -144,7 +141,7 @@ fn without_keys_nothing_beyond_loopback() {
     }
     assert_eq!(
         resolve(&given(&[], &[("E2D_HOST", "10.0.0.1")], "")).unwrap_err(),
-        ["host = 10.0.0.1 (variable E2D_HOST) is reachable from other machines, and there are no keys"]
+        ["host = 10.0.0.1 (variable E2D_HOST) is not a loopback address, and TLS is not configured"]
     );
     for host in ["127.0.0.1", "127.8.8.8", "::1", "::ffff:127.0.0.1"] {
         assert!(resolve(&flags(&[("host", host)])).is_ok(), "{host}");
@@ -211,11 +208,11 @@ fn keys_come_all_or_not_at_all() {
 fn two_services_cannot_share_an_address() {
     assert_eq!(
         resolve(&flags(&[("peer-addr", ":2379")])).unwrap_err(),
-        ["client-addr and peer-addr are both 127.0.0.1:2379"]
+        ["client-addr and peer-addr both listen on 127.0.0.1:2379"]
     );
     // etcd serves its clients on 127.0.0.1 too.
     let said = [("host", "10.0.0.8"), ("insecure", "true"), ("metrics-addr", "127.0.0.1:2379")];
-    assert_eq!(resolve(&flags(&said)).unwrap_err(), ["client-addr and metrics-addr are both 127.0.0.1:2379"]);
+    assert_eq!(resolve(&flags(&said)).unwrap_err(), ["client-addr and metrics-addr both listen on 127.0.0.1:2379"]);
 }
 
 #[test]
@@ -235,7 +232,7 @@ fn flags_for_etcd_are_told_apart_by_where_they_are_said() {
     assert_eq!(extra(&given(&[], &[("E2D_ETCD_ARG", "cors=a,b  metrics=extensive")], "")), Ok(both.clone()));
     assert_eq!(extra(&given(&[], &[], "etcd-arg = ['cors=a,b', 'metrics=extensive']")), Ok(both));
     let twice = extra(&flags(&[("etcd-arg", "cors=a"), ("etcd-arg", "cors=b")]));
-    assert_eq!(twice, Err(vec!["the values of etcd-arg contradict each other".to_owned()]));
+    assert_eq!(twice, Err(vec!["etcd-arg has conflicting values".to_owned()]));
 }
 
 #[test]
@@ -255,8 +252,8 @@ fn an_unknown_variable_is_a_warning() {
     assert_eq!(
         said,
         [
-            "the variable \"E2D_SNAPSHOT_URLL\" is not known and has no effect; did you mean E2D_SNAPSHOT_URL?",
-            "the variable \"E2D_ZZZ\" is not known and has no effect; unset it if it was meant for e2d",
+            "unknown environment variable \"E2D_SNAPSHOT_URLL\" is ignored; did you mean E2D_SNAPSHOT_URL?",
+            "unknown environment variable \"E2D_ZZZ\" is ignored; unset it if it was meant for e2d",
         ]
     );
 }

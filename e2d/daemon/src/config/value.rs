@@ -1,4 +1,4 @@
-//! The small types that a key's text is read as.
+//! Parsers and types for scalar configuration values.
 
 use super::problem::Fault;
 use camino::Utf8PathBuf;
@@ -79,7 +79,7 @@ pub fn switch(text: &str) -> Result<bool, Fault> {
     match text {
         "1" | "t" | "T" | "true" | "True" | "TRUE" => Ok(true),
         "0" | "f" | "F" | "false" | "False" | "FALSE" => Ok(false),
-        _ => Err(Fault::new("neither true nor false")),
+        _ => Err(Fault::new("not a boolean")),
     }
 }
 
@@ -89,7 +89,7 @@ pub fn path(text: &str) -> Result<Utf8PathBuf, Fault> {
         return Err(Fault::new("empty"));
     }
     if text.contains('\0') {
-        return Err(Fault::new("holds a zero byte"));
+        return Err(Fault::new("contains a NUL byte"));
     }
     Ok(text.into())
 }
@@ -100,7 +100,7 @@ pub fn whole(range: RangeInclusive<u64>, text: &str) -> Result<u64, Fault> {
         Ok(number) if range.contains(&number) => Ok(number),
         Ok(number) if number < *range.start() => Err(Fault::new("too small")),
         Ok(_) => Err(Fault::new("too large")),
-        Err(_) => Err(Fault::new("not a whole number")),
+        Err(_) => Err(Fault::new("expected a non-negative integer")),
     }
 }
 
@@ -110,8 +110,8 @@ pub fn size(text: &str) -> Result<Size, Fault> {
         "1" => Ok(Size::One),
         "3" => Ok(Size::Three),
         "5" => Ok(Size::Five),
-        "2" | "4" => Err(Fault::new("an even number of voters survives no more losses than one voter less")),
-        _ => Err(Fault::new("not a size that a cluster can have")),
+        "2" | "4" => Err(Fault::new("an even number of voters adds no fault tolerance")),
+        _ => Err(Fault::new("unsupported cluster size")),
     }
 }
 
@@ -125,7 +125,7 @@ pub fn label(text: &str) -> Result<Label, Fault> {
     }
     let allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '-' | '_');
     match text.chars().find(|c| !allowed(*c)) {
-        Some(other) => Err(Fault::new(format!("holds {other:?}"))),
+        Some(other) => Err(Fault::new(format!("invalid character {other:?}"))),
         None => Ok(Label(text.to_owned())),
     }
 }

@@ -1,4 +1,4 @@
-//! Keys of the nodes together.
+//! Configuration keys for cluster size, discovery and recovery.
 
 use super::table;
 use crate::config::address::{self, Seed};
@@ -37,7 +37,7 @@ fn auto(text: &str) -> Result<bool, Fault> {
 }
 
 fn lineage(text: &str) -> Result<LineageId, Fault> {
-    text.parse().map_err(|_| Fault::new("no lineage"))
+    text.parse().map_err(|_| Fault::new("not a lineage ID"))
 }
 
 table! {
@@ -46,12 +46,12 @@ table! {
         Section::Cluster,
         "required-cluster-size",
         "NUMBER",
-        "How many nodes the cluster is to have",
+        "Number of voting members",
     )
         .short('n')
         .default("1")
         .old_default("1")
-        .detail("3 survives the loss of one node, 5 of two. More than 1 needs `bootstrap-addrs` or `peer-discovery`.")
+        .detail("3 tolerates one node failure and 5 tolerates two; both need `bootstrap-addrs` or `peer-discovery`.")
         .allowed("1, 3 or 5", "3")
         .read_by(value::size);
 
@@ -60,10 +60,10 @@ table! {
         .shape(Shape::Commas)
         .old_default("none")
         .detail(
-            "Addresses or DNS names; the port is 7980 unless an address says another. Its own address may be among them. \
-             They are asked again for as long as anybody is missing.",
+            "The default port is 7980. The list may include this node, so all nodes can share it. e2d retries the \
+             addresses while any node is missing.",
         )
-        .allowed("addresses or DNS names, each with a port or without, separated by commas", "10.0.0.1,10.0.0.2,10.0.0.3")
+        .allowed("comma-separated IP addresses or DNS names, with optional ports", "10.0.0.1,10.0.0.2,10.0.0.3")
         .read_by(seed);
 
     /// How to find the others in a cloud.
@@ -92,11 +92,11 @@ table! {
         Section::Cluster,
         "health-check-interval",
         "DURATION",
-        "How often the slow checks of the cluster run",
+        "Interval between periodic cluster health checks",
     )
         .default("1m")
-        .old_default("1m, without effect")
-        .detail("What changes by itself, such as gossip, is noticed at once and does not wait for them.")
+        .old_default("1m (ignored)")
+        .detail("Events such as gossip updates are handled immediately, regardless of this interval.")
         .allowed("a duration from 1s to 365d", "1m")
         .read_by(seconds);
 
@@ -105,13 +105,14 @@ table! {
         Section::Cluster,
         "health-check-timeout",
         "DURATION",
-        "How long a voter must be silent before it is replaced",
+        "Time a voter must be unreachable before it is replaced",
     )
         .default("5m")
         .old_default("5m")
         .detail(
-            "Silent both in gossip and in etcd. It does not apply where there is better proof of death, such as a new node \
-             on the dead one's address, or a terminated instance (`peer-discovery`, `cloud-program`).",
+            "The voter must be unreachable through both gossip and etcd. e2d does not wait if it has proof that the \
+             member is gone, such as a new node at the same address or a terminated instance (`peer-discovery`, \
+             `cloud-program`).",
         )
         .allowed("a duration from 1s to 365d", "5m")
         .read_by(seconds);
@@ -121,13 +122,14 @@ table! {
         Section::Cluster,
         "quorum-loss-policy",
         "POLICY",
-        "Who decides when the majority is lost",
+        "Recovery policy for permanent quorum loss",
     )
         .found("`auto` with `peer-discovery` and a backup store, else `ask`")
         .detail(
-            "With `ask`, the survivors' data stays untouched, and `e2d status` says what can be done. With `auto`, the cluster recovers \
-             from the latest surviving data once every other member is proved gone: replaced at the same address, reset by its own \
-             node, or terminated (`peer-discovery`, `cloud-program`). Being unreachable is never proof. It needs a backup store.",
+            "With `ask`, e2d leaves the surviving data untouched, and `e2d status` shows the recovery options. With \
+             `auto`, the cluster recovers from the latest surviving data once every other member is proved gone: \
+             replaced at the same address, reset by its own node, or terminated (`peer-discovery`, `cloud-program`). \
+             Being unreachable is never proof. `auto` needs a backup store.",
         )
         .allowed("ask or auto", "auto")
         .read_by(auto);
@@ -137,22 +139,23 @@ table! {
         Section::Cluster,
         "cloud-program",
         "FILE",
-        "Program that tells which machines are gone for good, so that silence need not be waited for",
+        "Executable that reports terminated instances, so that their members are replaced without a timeout",
     )
         .found("none: with `peer-discovery`, e2d queries EC2 itself")
         .detail(
-            "Called without arguments it prints what the cloud calls this machine. Called with such names, its own first, it prints a line for each: \
-             `NAME running`, or `NAME gone` where the machine can never start again. That is believed only if the same answer shows this machine \
-             running. It is asked while a member's node is silent, every 10 seconds, and nothing waits for it.",
+            "Without arguments, it must print this machine's instance ID. With instance IDs as arguments (this \
+             machine's first), it must print one line for each: `ID running`, or `ID gone` if the instance can never \
+             start again. e2d trusts the output only if it lists this machine as running. e2d runs it in the \
+             background every 10 seconds while a member is unreachable.",
         )
         .allowed("a path", "/usr/local/bin/e2d-cloud")
         .read_by(value::path);
 
     /// Whether a pause ends with the next start.
-    RESUME: bool = Decl::new(Section::Cluster, "resume", "", "Let a paused cluster go on when this node starts")
+    RESUME: bool = Decl::new(Section::Cluster, "resume", "", "Resume a paused cluster when this node starts")
         .shape(Shape::Switch)
         .default("false")
-        .detail("For machines that are there only while the cluster is to run. Otherwise a pause ends by `e2d resume`.")
+        .detail("Use it if the instances exist only while the cluster should run. Otherwise, run `e2d resume`.")
         .allowed("true or false", "true")
         .read_by(value::switch);
 
@@ -161,13 +164,14 @@ table! {
         Section::Cluster,
         "import",
         "",
-        "Begin a new cluster with the newest backup of the program before that lies in the store",
+        "Bootstrap a new cluster from the latest Go e2d snapshot in the backup store",
     )
         .shape(Shape::Switch)
         .default("false")
         .detail(
-            "It says that the cluster of that backup is gone: set it only then, on all nodes. It changes nothing where there is data, or an epoch has begun. Encrypted \
-             ones are opened by `ca-key`. Otherwise `e2d snapshot import` does the same, once.",
+            "Set it on all nodes, and only once the old cluster is permanently stopped. It has no effect if there is \
+             etcd data or an epoch has started. Encrypted snapshots are decrypted with `ca-key`. `e2d snapshot \
+             import` is the one-time equivalent.",
         )
         .allowed("true or false", "true")
         .read_by(value::switch);
@@ -177,13 +181,15 @@ table! {
         Section::Cluster,
         "lineage",
         "ID",
-        "Go on with this lineage, whose record in the store is lost, or bears the mark of a lost key",
+        "Lineage to adopt when the lineage object, or the gossip key that signed it, is lost",
     )
-        .found("none: the record in the store says it")
+        .found("read from the lineage object in the backup store")
         .detail(
-            "For machines that are new, down to their keys: the store refuses them as another cluster's, and names the lineage. It says that this lineage is theirs, and changes nothing where \
-             there is data. If the record itself is gone, it also says that all disks are lost. Set it on all nodes, and take it away when they serve.",
+            "Nodes rebuilt with new keys reject the backup store as another cluster's, and report its lineage ID. \
+             This setting confirms that the lineage is theirs; it has no effect on a node that has data. If the \
+             lineage object is missing, it also confirms that all data disks are lost. Set it on all nodes, and \
+             remove it once they are serving.",
         )
-        .allowed("the 32 hexadecimal digits that the message names", "58414a4634c73af8302b9534434b8ecb")
+        .allowed("a lineage ID of 32 hexadecimal digits", "58414a4634c73af8302b9534434b8ecb")
         .read_by(lineage);
 }

@@ -1,4 +1,4 @@
-//! Keys of the supervised program.
+//! Configuration keys for the supervised etcd process.
 
 use super::table;
 use crate::config::bytes;
@@ -39,61 +39,62 @@ fn defrag(text: &str) -> Result<u64, Fault> {
 
 table! {
     /// Where etcd is.
-    ETCD_BIN_DIR: Utf8PathBuf = Decl::new(Section::Etcd, "etcd-bin-dir", "DIR", "Folder of the programs etcd and etcdutl")
+    ETCD_BIN_DIR: Utf8PathBuf = Decl::new(Section::Etcd, "etcd-bin-dir", "DIR", "Directory of the etcd and etcdutl binaries")
         .found("`PATH`")
-        .allowed("a folder", "/opt/etcd/bin")
+        .allowed("a directory", "/opt/etcd/bin")
         .read_by(value::path);
 
     /// etcd's quota.
-    ETCD_QUOTA_BYTES: u64 = Decl::new(Section::Etcd, "etcd-quota-bytes", "SIZE", "Size of the database at which etcd takes no more writes")
+    ETCD_QUOTA_BYTES: u64 = Decl::new(Section::Etcd, "etcd-quota-bytes", "SIZE", "Database size at which etcd raises NOSPACE and rejects writes")
         .default("8GiB")
         .old_default("2 GiB, not configurable")
         .allowed("bytes, or a number with KiB, MiB, GiB, kB, MB or GB; from 16MiB to 1TiB", "8GiB")
         .read_by(quota);
 
     /// etcd's heartbeat.
-    ETCD_HEARTBEAT_MS: Duration = Decl::new(Section::Etcd, "etcd-heartbeat-ms", "MS", "Time between the heartbeats of etcd's leader")
-        .found("etcd's own, 100")
-        .detail("The same on every node. As long as a round trip between the nodes, or longer.")
+    ETCD_HEARTBEAT_MS: Duration = Decl::new(Section::Etcd, "etcd-heartbeat-ms", "MS", "Raft heartbeat interval")
+        .found("100, as in etcd")
+        .detail("Use the same value on every node, no lower than the round-trip time between nodes.")
         .allowed("milliseconds from 1 to 10000", "100")
         .read_by(heartbeat);
 
     /// etcd's election timeout.
-    ETCD_ELECTION_MS: Duration = Decl::new(Section::Etcd, "etcd-election-ms", "MS", "Silence of etcd's leader after which its peers elect another")
-        .found("etcd's own, 1000")
-        .detail("The same on every node, and at least five times the heartbeat.")
+    ETCD_ELECTION_MS: Duration = Decl::new(Section::Etcd, "etcd-election-ms", "MS", "Raft election timeout")
+        .found("1000, as in etcd")
+        .detail("Use the same value on every node, at least five times the heartbeat interval.")
         .allowed("milliseconds from 5 to 50000", "1000")
         .read_by(election);
 
     /// What etcd forgets by itself.
-    ETCD_COMPACTION: Compaction = Decl::new(Section::Etcd, "etcd-compaction", "WHAT", "History that etcd drops by itself")
+    ETCD_COMPACTION: Compaction = Decl::new(Section::Etcd, "etcd-compaction", "RETENTION", "Key history to retain during auto-compaction")
         .default("1h")
         .old_default("never")
         .detail(
-            "An age: what was overwritten longer ago is dropped. A number: that many revisions are kept. `off` where the \
-             Kubernetes API server compacts, as it does unless it is told not to. History of an etcd that is out of space is dropped whatever this says.",
+            "A duration selects periodic compaction; a number keeps that many revisions. Use `off` if kube-apiserver \
+             compacts etcd, as it does by default. During a NOSPACE alarm, e2d compacts regardless of this setting.",
         )
         .allowed("a duration from 1m to 365d, a number of revisions, or off", "1h")
         .read_by(compaction);
 
     /// When members are defragmented.
-    ETCD_DEFRAG: u64 = Decl::new(Section::Etcd, "etcd-defrag", "SIZE", "What a defragmentation must gain to be done by itself")
+    ETCD_DEFRAG: u64 = Decl::new(Section::Etcd, "etcd-defrag", "SIZE", "Minimum reclaimable space for automatic defragmentation")
         .default("100MiB")
         .old_default("never")
         .detail(
-            "A member's database is made smaller when more than half of it is free, and so much; a single node's when ten times as much is. It answers \
-             nothing meanwhile, so it is one member after the other. `off` leaves that to `e2d defrag`, unless etcd is out of space.",
+            "A member is defragmented when more than half of its database is free and at least this much can be \
+             reclaimed (ten times as much in a single-node cluster). Defragmentation blocks the member, so members \
+             are processed one at a time. With `off`, only `e2d defrag` or a NOSPACE alarm triggers it.",
         )
         .allowed("bytes, or a number with KiB, MiB, GiB, kB, MB or GB; from 1MiB to 1TiB; or off", "100MiB")
         .read_by(defrag);
 
     /// Anything else for etcd.
-    ETCD_ARG: String = Decl::new(Section::Etcd, "etcd-arg", "FLAG=VALUE", "A flag that is handed to etcd as it is; may be repeated")
+    ETCD_ARG: String = Decl::new(Section::Etcd, "etcd-arg", "FLAG=VALUE", "Extra flag to pass to etcd; repeatable")
         .shape(Shape::Words)
         .detail(
-            "Not for what e2d sets itself: membership, addresses, certificates, data, log, compaction, elections and \
-             checks. In a variable, spaces separate.",
+            "Flags that e2d manages are rejected: membership, addresses, TLS, the data directory, logging, \
+             compaction, elections and corruption checks. In the environment variable, separate flags with spaces.",
         )
-        .allowed("a flag of etcd that e2d does not set itself, then = and its value", "max-request-bytes=2097152")
+        .allowed("FLAG=VALUE, for an etcd flag that e2d does not manage", "max-request-bytes=2097152")
         .read_by(etcd_arg::parse);
 }

@@ -1,4 +1,4 @@
-//! Keys of what e2d tells about itself.
+//! Configuration keys for logging.
 
 use super::table;
 use crate::config::key::{Decl, Key, Places, Section, Shape};
@@ -6,22 +6,22 @@ use crate::config::value::{self, LogFormat, LogLevel};
 
 table! {
     /// How lines look.
-    LOG_FORMAT: LogFormat = Decl::new(Section::Log, "log-format", "FORMAT", "How log lines look")
-        .found("text on a terminal, json else")
+    LOG_FORMAT: LogFormat = Decl::new(Section::Log, "log-format", "FORMAT", "Log format")
+        .found("text on a terminal, otherwise json")
         .detail("Logs go to standard error.")
         .allowed("text or json", "json")
         .read_by(value::log_format);
 
     /// Which lines there are.
-    LOG_LEVEL: LogLevel = Decl::new(Section::Log, "log-level", "LEVEL", "The least important log lines that are written")
+    LOG_LEVEL: LogLevel = Decl::new(Section::Log, "log-level", "LEVEL", "Minimum log level")
         .default("info")
         .old_default("info (set by --verbose only)")
-        .detail("Libraries are held at warn unless it is trace.")
+        .detail("Libraries log only warnings and errors, unless the level is trace.")
         .allowed("error, warn, info, debug or trace", "debug")
         .read_by(value::log_level);
 
     /// The old way to say debug.
-    VERBOSE: bool = Decl::new(Section::Log, "verbose", "", "The same as `--log-level debug`")
+    VERBOSE: bool = Decl::new(Section::Log, "verbose", "", "Enable debug logging, like `--log-level debug`")
         .short('v')
         .shape(Shape::Switch)
         .places(Places::FlagOnly)

@@ -1,4 +1,4 @@
-//! Keys of this machine.
+//! Configuration keys for the local node.
 
 use super::table;
 use crate::config::key::{Decl, Key, Places, Section};
@@ -7,40 +7,41 @@ use camino::Utf8PathBuf;
 
 table! {
     /// Where the data lies.
-    DATA_DIR: Utf8PathBuf = Decl::new(Section::Node, "data-dir", "DIR", "Folder of etcd's data and of e2d's own")
+    DATA_DIR: Utf8PathBuf = Decl::new(Section::Node, "data-dir", "DIR", "Data directory of etcd and e2d")
         .default("data")
         .old_default("data")
         .detail(
-            "etcd's `member` folder lies directly in it; everything of e2d's is in its folder `e2d`: identity, decision \
-             log, quarantine, socket. A relative folder lies under the working folder.",
+            "etcd's data is in `member/`. The node identity, decision log, quarantine and admin socket are in `e2d/`. \
+             A relative path is resolved against the working directory.",
         )
-        .allowed("a folder; it is made if it does not exist", "/var/lib/etcd/data")
+        .allowed("a directory, created if missing", "/var/lib/etcd/data")
         .read_by(value::path);
 
     /// What tells an empty disk from one that is not mounted.
-    DATA_DISK: Utf8PathBuf = Decl::new(Section::Node, "data-disk", "FILE", "The disk that must be there before anything starts")
+    DATA_DISK: Utf8PathBuf = Decl::new(Section::Node, "data-disk", "FILE", "Device or marker file to wait for at startup")
         .detail(
-            "A device that the data folder must lie on, or a file that is there only while the disk is mounted. While it is \
-             not there, `run` waits and says so: an empty mount point is no empty disk.",
+            "Either the block device that must hold the data directory, or a file that exists only while the disk is \
+             mounted. `e2d run` logs a message and waits for it, so that an unmounted disk is not mistaken for an \
+             empty one.",
         )
         .allowed("a device, or a file on the disk", "/var/lib/etcd/.mounted")
         .read_by(value::path);
 
     /// A label for people.
-    NAME: Label = Decl::new(Section::Node, "name", "NAME", "What people call this node")
-        .found("the host's name")
-        .old_default("the member's name in the data folder, else 16 random hexadecimal digits")
+    NAME: Label = Decl::new(Section::Node, "name", "NAME", "Human-readable node name")
+        .found("the hostname")
+        .old_default("the member name in the data directory, otherwise 16 random hexadecimal digits")
         .detail(
-            "A label: it is part of etcd's member name, and identifies nothing. A node is its disk, so two nodes may have \
-             one name and a node may change its own.",
+            "It becomes part of the etcd member name. A node is identified by its data directory, so names may change \
+             and need not be unique.",
         )
         .allowed("1 to 128 letters, digits, dots, dashes and underscores", "controller-1")
         .read_by(value::label);
 
     /// The file that holds keys.
-    CONFIG: Utf8PathBuf = Decl::new(Section::Node, "config", "FILE", "Configuration file, in TOML")
+    CONFIG: Utf8PathBuf = Decl::new(Section::Node, "config", "FILE", "TOML configuration file")
         .places(Places::NotFile)
-        .detail("Its keys are the flags without their dashes. A key that does not exist is an error.")
+        .detail("Keys are flag names without the leading `--`. An unknown key is an error.")
         .allowed("an existing file", "/etc/e2d/e2d.toml")
         .read_by(value::path);
 }

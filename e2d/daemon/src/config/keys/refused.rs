@@ -1,14 +1,14 @@
-//! Keys of the old program whose part is not there yet, or gone. They are refused, never ignored.
+//! Go e2d's configuration keys for removed features. Setting one is an error.
 
 use super::table;
 use crate::config::key::{Decl, Effect, Key, Section};
 use crate::config::problem::Fault;
 
-const NOTHING: &str = "nothing in this version";
-const DIGITALOCEAN: Effect = Effect::Gone("leave it out: DigitalOcean is not supported any more");
+const NOTHING: &str = "no value";
+const DIGITALOCEAN: Effect = Effect::Gone("remove this setting; DigitalOcean is no longer supported");
 
 fn gone(_: &str) -> Result<(), Fault> {
-    Err(Fault::unsupported("it is gone for good"))
+    Err(Fault::unsupported("this feature was removed"))
 }
 
 table! {

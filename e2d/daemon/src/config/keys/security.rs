@@ -1,12 +1,12 @@
-//! Keys of keys and certificates.
+//! Configuration keys for TLS and gossip encryption.
 
 use super::table;
 use crate::config::key::{Decl, Key, Section, Shape};
 use crate::config::value;
 use camino::Utf8PathBuf;
 
-const CERTIFICATE: &str = "a file of PEM certificates";
-const PRIVATE_KEY: &str = "a file with a PEM private key, readable by its owner only";
+const CERTIFICATE: &str = "a PEM certificate file";
+const PRIVATE_KEY: &str = "a PEM private key file, readable only by its owner";
 
 table! {
     /// Permission to be open.
@@ -14,37 +14,38 @@ table! {
         Section::Security,
         "insecure",
         "",
-        "Listen beyond loopback without keys: anybody who reaches this machine then owns the data",
+        "Allow non-loopback listeners without TLS; anyone who can reach them has full access to the data",
     )
         .shape(Shape::Switch)
         .default("false")
         .detail(
-            "Without keys and without this, e2d refuses every address but loopback. With keys, the only thing that it \
-             opens is `metrics-addr`, which may then be plain HTTP anywhere.",
+            "By default, e2d accepts only loopback addresses unless TLS is configured. With TLS, this flag only \
+             allows plain HTTP on a non-loopback `metrics-addr`.",
         )
         .allowed("true or false", "true")
         .read_by(value::switch);
 
     /// etcd's authority.
-    CA_CERT: Utf8PathBuf = Decl::new(Section::Security, "ca-cert", "FILE", "Certificate of the etcd authority")
+    CA_CERT: Utf8PathBuf = Decl::new(Section::Security, "ca-cert", "FILE", "etcd CA certificate")
         .old_default("none")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/ca.crt")
         .read_by(value::path);
 
     /// The authority's key.
-    CA_KEY: Utf8PathBuf = Decl::new(Section::Security, "ca-key", "FILE", "Private key of the etcd authority")
+    CA_KEY: Utf8PathBuf = Decl::new(Section::Security, "ca-key", "FILE", "etcd CA private key")
         .old_default("none")
         .detail(
-            "The key of gossip is derived from it, unless `gossip-key-file` is given. With it e2d renews its own two \
-             certificates in the last third of their life, if they are called `NAME.crt` and `NAME.key`.",
+            "The gossip key is derived from it unless `gossip-key-file` is set. e2d also uses it to renew the server \
+             and peer certificates automatically in the last third of their lifetime, if the files are named \
+             `NAME.crt` and `NAME.key`.",
         )
         .allowed(PRIVATE_KEY, "/etc/kubernetes/etcd/pki/ca.key")
         .read_by(value::path);
 
     /// This node among etcd's peers.
-    PEER_CERT: Utf8PathBuf = Decl::new(Section::Security, "peer-cert", "FILE", "Certificate for etcd's peers")
+    PEER_CERT: Utf8PathBuf = Decl::new(Section::Security, "peer-cert", "FILE", "TLS certificate for etcd peer traffic")
         .old_default("none")
-        .detail("For server and client use, since each peer is both.")
+        .detail("It must allow both server and client authentication.")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/peer.crt")
         .read_by(value::path);
 
@@ -55,9 +56,9 @@ table! {
         .read_by(value::path);
 
     /// This node towards its clients.
-    SERVER_CERT: Utf8PathBuf = Decl::new(Section::Security, "server-cert", "FILE", "Certificate for etcd's clients")
+    SERVER_CERT: Utf8PathBuf = Decl::new(Section::Security, "server-cert", "FILE", "TLS server certificate for etcd client traffic")
         .old_default("none")
-        .detail("The admin API and, beyond loopback, the metrics use it too.")
+        .detail("The admin API and a non-loopback metrics listener also use it.")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/server.crt")
         .read_by(value::path);
 
@@ -72,14 +73,14 @@ table! {
         Section::Security,
         "gossip-key-file",
         "FILE,...",
-        "Keys of gossip: the first seals, each one opens",
+        "Gossip encryption keys; the first encrypts, and all decrypt",
     )
         .shape(Shape::Commas)
-        .found("`ca-key`")
+        .found("derived from `ca-key`")
         .detail(
-            "At least 32 random bytes, as they are or in hex or base64: `openssl rand -base64 32`. Two files while keys \
-             rotate: add the new one second on every node, then swap them, then drop the old one. The file of `ca-key` \
-             may stand here too, so that gossip can move away from it.",
+            "Each file holds at least 32 random bytes, raw, hex or base64: `openssl rand -base64 32`. To rotate, add \
+             the new key in second place on every node, then swap the order, then remove the old key. To rotate away \
+             from the derived key, list the `ca-key` file as the old key.",
         )
         .allowed("one file, or two separated by a comma", "/etc/e2d/gossip.key")
         .read_by(value::path);

@@ -1,4 +1,4 @@
-//! Keys of backups.
+//! Configuration keys for snapshots, deltas, retention and backup encryption.
 
 use super::table;
 use crate::config::bytes;
@@ -29,7 +29,7 @@ fn rule_mode(text: &str) -> Result<RuleMode, Fault> {
 
 fn word(text: &str) -> Result<String, Fault> {
     let is_word = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_graphic());
-    if is_word { Ok(text.to_owned()) } else { Err(Fault::new("not a word")) }
+    if is_word { Ok(text.to_owned()) } else { Err(Fault::new("expected printable ASCII without spaces")) }
 }
 
 fn secret(text: &str) -> Result<SecretString, Fault> {
@@ -48,7 +48,7 @@ fn encryption(text: &str) -> Result<Encryption, Fault> {
         _ => match value::switch(text) {
             Ok(true) => Ok(Encryption::On),
             Ok(false) => Ok(Encryption::Off),
-            Err(_) => Err(Fault::new("neither true nor false, nor a kind of key")),
+            Err(_) => Err(Fault::new("not a boolean or a key type")),
         },
     }
 }
@@ -83,42 +83,42 @@ fn keep(text: &str) -> Result<Rules, Fault> {
     };
     let steps = text.split(',').map(step).collect::<Result<Vec<_>, Fault>>()?;
     let rises = steps.windows(2).all(|pair| pair[0].age < pair[1].age && pair[0].every < pair[1].every);
-    if rises { Ok(Rules { steps }) } else { Err(Fault::new("what is older is not kept more sparsely")) }
+    if rises { Ok(Rules { steps }) } else { Err(Fault::new("ages and intervals must both increase")) }
 }
 
 fn on(text: &str) -> Result<(), Fault> {
-    if value::switch(text)? { Ok(()) } else { Err(Fault::unsupported("archives are always compressed")) }
+    if value::switch(text)? { Ok(()) } else { Err(Fault::unsupported("compression cannot be disabled")) }
 }
 
 table! {
     /// Where backups go.
-    SNAPSHOT_URL: StoreUrl = Decl::new(Section::Snapshots, "snapshot-url", "URL", "Folder or bucket that backups are kept in")
+    SNAPSHOT_URL: StoreUrl = Decl::new(Section::Snapshots, "snapshot-url", "URL", "Backup store: a directory or an S3 bucket")
         .old_names(&["snapshot-backup-url"])
-        .found("for one node `file://<data-dir>/e2d/store/`; for 3 and 5 none")
+        .found("`file://<data-dir>/e2d/store/` for a single node, otherwise none")
         .old_default("none")
         .detail(
-            "`file://DIR/`: what follows the two slashes is the folder, so three of them begin an absolute one; the last \
-             slash may be left out. With more than one node it must be one folder that all of them mount. `s3://BUCKET/FOLDER/`: \
-             on AWS, or where `AWS_ENDPOINT_URL` points; region and credentials are found as AWS's own tools find them. The server \
-             must keep the conditions of writes, which is tried out. `none` means no backups. In a folder, backups leave 1 GiB of the file system free, \
-             or a tenth of a small one.",
+            "With `file://DIR/`, an absolute path has three slashes, and the trailing slash is optional. All nodes \
+             must mount the same directory. Backups leave 1 GiB of the file system free, or 10% of a small one. \
+             `s3://BUCKET/PREFIX/` uses AWS S3 or the server at `AWS_ENDPOINT_URL`, with the region and credentials \
+             from the AWS default provider chain. The server must support S3 conditional writes; e2d checks this. \
+             `none` disables backups.",
         )
-        .allowed("file://DIR/, s3://BUCKET/FOLDER/ or none", "file:///mnt/backups/")
+        .allowed("file://DIR/, s3://BUCKET/PREFIX/ or none", "file:///mnt/backups/")
         .read_by(store::parse);
 
     /// Who asks for a bucket.
-    AWS_ACCESS_KEY: String = Decl::new(Section::Snapshots, "aws-access-key", "ID", "AWS access key id for an S3 store")
-        .found("as AWS's own tools find it")
-        .old_default("none, without effect")
-        .allowed("an access key id", "AKIAIOSFODNN7EXAMPLE")
+    AWS_ACCESS_KEY: String = Decl::new(Section::Snapshots, "aws-access-key", "ID", "AWS access key ID for an S3 backup store")
+        .found("the AWS default credential chain")
+        .old_default("none (ignored)")
+        .allowed("an access key ID", "AKIAIOSFODNN7EXAMPLE")
         .secret()
         .read_by(word);
 
     /// How it shows that it is the one.
-    AWS_SECRET_KEY: SecretString = Decl::new(Section::Snapshots, "aws-secret-key", "KEY", "AWS secret access key for an S3 store")
-        .found("as AWS's own tools find it")
-        .old_default("none, without effect")
-        .detail("Prefer the machine's role, or a variable: a flag is seen by everybody on the machine.")
+    AWS_SECRET_KEY: SecretString = Decl::new(Section::Snapshots, "aws-secret-key", "KEY", "AWS secret access key for an S3 backup store")
+        .found("the AWS default credential chain")
+        .old_default("none (ignored)")
+        .detail("Prefer an IAM role or the environment variable: flags are visible in the process list.")
         .allowed("a secret access key", "EXAMPLEKEY")
         .secret()
         .read_by(secret);
@@ -128,41 +128,44 @@ table! {
         Section::Snapshots,
         "aws-role-session-name",
         "NAME",
-        "Name of the session that a web identity opens under a role, for an S3 store",
+        "Session name for assuming an IAM role with a web identity token",
     )
-        .found("chosen by AWS's library")
+        .found("generated by the AWS SDK")
         .old_default("none")
-        .allowed("a word", "e2d")
+        .allowed("a session name", "e2d")
         .read_by(word);
 
     /// How often.
-    SNAPSHOT_INTERVAL: Duration = Decl::new(Section::Snapshots, "snapshot-interval", "DURATION", "Time between full backups")
+    SNAPSHOT_INTERVAL: Duration = Decl::new(Section::Snapshots, "snapshot-interval", "DURATION", "Interval between snapshots")
         .default("1h")
         .old_default("25m (upstream 1m)")
-        .detail("Nothing is written when nothing has changed.")
+        .detail("The snapshot is skipped if the data has not changed.")
         .allowed("a duration from 1s to 365d", "1h")
         .read_by(interval);
 
     /// How often one is restored for practice.
-    DRILL_INTERVAL: Duration = Decl::new(Section::Snapshots, "drill-interval", "DURATION", "Time after which a backup is restored for practice again")
+    DRILL_INTERVAL: Duration = Decl::new(Section::Snapshots, "drill-interval", "DURATION", "Interval between restore drills")
         .default("24h")
         .detail(
-            "One node restores the newest backup into a folder of its own, starts an etcd on it that nobody else reaches, and compares that with the cluster. \
-             `e2d status` shows what came of it, and how long it took: so long a restore would take. The disk must have room for three more copies of \
-             the database, and for 1 GiB at least. `0`: never.",
+            "In a restore drill, one node restores the latest backup into a temporary directory, starts an isolated \
+             etcd on it and compares the data with the cluster. `e2d status` shows the result and the duration, an \
+             estimate of the real restore time. A drill needs free disk space of three times the database size, and \
+             at least 1 GiB. `0` disables drills.",
         )
         .allowed("0, or a duration from 1s to 365d", "7d")
         .read_by(interval_or_never);
 
     /// How many of which age.
-    SNAPSHOT_KEEP: Rules = Decl::new(Section::Snapshots, "snapshot-keep", "AGE/EVERY,...", "How many backups are kept of which age")
+    SNAPSHOT_KEEP: Rules = Decl::new(Section::Snapshots, "snapshot-keep", "AGE/INTERVAL,...", "Backup retention policy")
         .default("24h,7d/1h,30d/1d,365d/7d")
         .detail(
-            "All for a day, then one an hour for a week, one a day for 30 days, one a week for a year. What was recorded between them is kept for the first age. \
-             At any age is kept what a restore would need: the newest three that were verified, and what a paused cluster will resume from. \
-             Of those that are newer and could not be verified, the newest two are kept.",
+            "Each tier keeps one snapshot per INTERVAL up to AGE. The default keeps all snapshots for a day, hourly \
+             ones for a week, daily ones for 30 days and weekly ones for a year. Deltas are kept for the first AGE, \
+             which is the point-in-time restore window. Regardless of age, e2d keeps the latest three verified \
+             snapshots, the latest two unverified ones after those, and the snapshot that a paused cluster resumes \
+             from.",
         )
-        .allowed("ages that rise, separated by commas, each with the time between two that are kept", "48h,30d/1d")
+        .allowed("comma-separated AGE[/INTERVAL] tiers in increasing order", "48h,30d/1d")
         .read_by(keep);
 
     /// How long.
@@ -170,31 +173,32 @@ table! {
         Section::Snapshots,
         "snapshot-retention-time",
         "DURATION",
-        "Age after which no backup is kept, whatever `snapshot-keep` says, but for what a restore would need",
+        "Maximum backup age, overriding `snapshot-keep`",
     )
         .default("0")
         .old_default("24h (upstream had none)")
-        .detail("`0`: as long as `snapshot-keep` says.")
+        .detail("Backups needed for a restore are kept regardless of age. With `0`, only `snapshot-keep` applies.")
         .allowed("0, or a duration up to 365d", "72h")
         .read_by(age);
 
     /// Whether archives are compressed: always.
-    SNAPSHOT_COMPRESSION: () = Decl::new(Section::Snapshots, "snapshot-compression", "", "Compress backups, with zstd")
+    SNAPSHOT_COMPRESSION: () = Decl::new(Section::Snapshots, "snapshot-compression", "", "Compress backups with zstd")
         .shape(Shape::Switch)
         .default("true")
         .old_default("false (gzip)")
         .allowed("true", "true")
-        .effect(Effect::Gone("leave it out, or set it to true; archives are always compressed"))
+        .effect(Effect::Gone("remove this setting or set it to true; backups are always compressed"))
         .read_by(on);
 
     /// Whether archives are encrypted.
-    SNAPSHOT_ENCRYPTION: Encryption = Decl::new(Section::Snapshots, "snapshot-encryption", "", "Encrypt backups, and take none that is not encrypted")
+    SNAPSHOT_ENCRYPTION: Encryption = Decl::new(Section::Snapshots, "snapshot-encryption", "", "Encrypt new backups and reject unencrypted ones")
         .shape(Shape::Switch)
-        .found("`true` as soon as a key is given")
-        .old_default("false (with a key made from the CA's)")
+        .found("`true` if a master key is configured")
+        .old_default("false (the key was derived from the CA key)")
         .detail(
-            "`false` beside a key: what is encrypted already is read, and nothing new is encrypted. Where keys of several kinds are given, a \
-             file encrypts before a passphrase, and that before KMS; `file`, `passphrase` or `kms` says that another one does.",
+            "With `false`, configured keys only decrypt existing backups. If several key types are configured, e2d \
+             prefers a key file, then a passphrase, then KMS. Set `file`, `passphrase` or `kms` to choose the type \
+             that encrypts.",
         )
         .allowed("true, false, file, passphrase or kms", "true")
         .read_by(encryption);
@@ -204,20 +208,22 @@ table! {
         Section::Snapshots,
         "snapshot-key-file",
         "FILE,...",
-        "Master keys of backups: the first encrypts, each one decrypts",
+        "Backup master key files; the first encrypts, and all decrypt",
     )
         .shape(Shape::Commas)
         .detail(
-            "At least 32 random bytes, as they are or in hex or base64: `openssl rand -base64 32`. Keep a copy where none of these \
-             machines is: without it no backup can be read. To change it name the new file before the former one on all nodes, and then `e2d snapshot rewrap`.",
+            "Each file holds at least 32 random bytes, raw, hex or base64: `openssl rand -base64 32`. Keep a copy \
+             outside the cluster: backups cannot be restored without the key. To rotate, list the new file before the \
+             old one on all nodes, then run `e2d snapshot rewrap`.",
         )
         .allowed("files separated by commas", "/etc/e2d/backup.key")
         .read_by(value::path);
 
     /// The master key as a passphrase.
-    SNAPSHOT_PASSPHRASE_FILE: Utf8PathBuf = Decl::new(Section::Snapshots, "snapshot-passphrase-file", "FILE,...", "Files with the passphrases of backups: the first encrypts, each one decrypts")
+    SNAPSHOT_PASSPHRASE_FILE: Utf8PathBuf = Decl::new(Section::Snapshots, "snapshot-passphrase-file", "FILE,...", "Backup passphrase files; the first encrypts, and all decrypt")
         .shape(Shape::Commas)
-        .detail("One line with 16 characters or more. Beside a key file it only decrypts, unless `snapshot-encryption` says otherwise.")
+        .detail("Each file holds one line of at least 16 characters. If a key file is also configured, passphrases \
+            only decrypt, unless `snapshot-encryption` is `passphrase`.")
         .allowed("files separated by commas", "/etc/e2d/backup.passphrase")
         .read_by(value::path);
 
@@ -226,14 +232,15 @@ table! {
         Section::Snapshots,
         "snapshot-kms-key",
         "ARN,...",
-        "Keys in AWS KMS that backups are encrypted with: the first encrypts, each one decrypts",
+        "AWS KMS keys for backups; the first encrypts, and all decrypt",
     )
         .shape(Shape::Commas)
         .detail(
-            "Beside a key file or a passphrase it only decrypts, unless `snapshot-encryption` says otherwise. Nodes need `kms:Encrypt` and `kms:Decrypt`. Without KMS no backup is \
-             taken or restored; a cluster that has its disks goes on.",
+            "If a key file or passphrase is also configured, KMS keys only decrypt, unless `snapshot-encryption` is \
+             `kms`. Nodes need `kms:Encrypt` and `kms:Decrypt`. While KMS is unavailable, backups and restores fail, \
+             but a cluster with intact disks keeps serving.",
         )
-        .allowed("ARNs of keys separated by commas", "arn:aws:kms:eu-west-1:111122223333:key/1234abcd")
+        .allowed("comma-separated KMS key ARNs", "arn:aws:kms:eu-west-1:111122223333:key/1234abcd")
         .read_by(kms);
 
     /// S3's server-side encryption.
@@ -254,17 +261,18 @@ table! {
         .read_by(rule_mode);
 
     /// How long changes are gathered.
-    DELTA_INTERVAL: Duration = Decl::new(Section::Snapshots, "delta-interval", "DURATION", "Time for which changes are gathered before they are stored")
+    DELTA_INTERVAL: Duration = Decl::new(Section::Snapshots, "delta-interval", "DURATION", "Interval between deltas (incremental backups)")
         .default("1s")
         .detail(
-            "What was written since is all that is lost when every machine and disk is gone at one moment; when they are stopped, nothing is. \
-             Each interval in which something was written makes one object in the store. `0` stores no changes: then all since the last full backup are lost.",
+            "This sets the RPO: if all nodes and disks are lost at once, writes since the last delta are lost. A \
+             graceful shutdown loses none. Each interval with writes creates one object in the backup store. `0` \
+             disables deltas, which puts all writes since the last snapshot at risk.",
         )
         .allowed("0, or a duration from 100ms to 365d", "1s")
         .read_by(delta);
 
     /// How many changes are gathered.
-    DELTA_SIZE: u64 = Decl::new(Section::Snapshots, "delta-size", "SIZE", "Size at which changes are stored before that time")
+    DELTA_SIZE: u64 = Decl::new(Section::Snapshots, "delta-size", "SIZE", "Size of buffered changes that triggers a delta before `delta-interval`")
         .default("1MiB")
         .allowed("a size from 4KiB to 64MiB", "1MiB")
         .read_by(delta_size);

@@ -1,4 +1,4 @@
-//! Puts the parts of a configuration together from their keys.
+//! Builds each section of the configuration from its keys.
 
 use super::reader::{Read, Reader};
 use crate::config::key::Key;
@@ -156,8 +156,8 @@ impl Reader<'_> {
         let mut sources: Vec<SecretSource> = Vec::new();
         for (path, origin) in files {
             let reason = match sources.as_slice() {
-                [_, _, ..] => "a third key; two are enough to rotate",
-                [first] if first.path() == path => "the same file twice",
+                [_, _, ..] => "at most two keys are allowed",
+                [first] if first.path() == path => "duplicate key file",
                 _ => {
                     let is_ca_key = ca_key == Some(&path);
                     sources.push(if is_ca_key {

@@ -1,7 +1,6 @@
-//! Reads keys one by one and keeps what is wrong with them.
+//! Reads keys and collects their errors.
 //!
-//! A function that fails has noted at least one problem; the caller reads on, so that the operator
-//! learns of all of them at once.
+//! A method that fails has recorded at least one error. Callers continue, so that all errors are reported at once.
 
 use crate::config::file::Entry;
 use crate::config::given::{Given, Said};
