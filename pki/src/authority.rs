@@ -40,31 +40,31 @@ pub struct Authority {
 #[derive(Debug, thiserror::Error)]
 pub enum AuthorityError {
     /// The key cannot be read or made.
-    #[error("the authority's private key cannot be used")]
+    #[error("invalid CA private key")]
     Key(#[from] KeyError),
     /// The text does not hold a certificate.
-    #[error("the authority's certificate cannot be read")]
+    #[error("cannot parse the CA certificate")]
     Pem(#[from] PemError),
     /// It holds a damaged one.
-    #[error("the authority's certificate cannot be read")]
+    #[error("cannot parse the CA certificate")]
     Certificate(#[from] CertificateError),
     /// No certificate of the text has the public part of the key.
-    #[error("the private key does not belong to the certificate of {0}")]
+    #[error("private key does not match the certificate for {0}")]
     Mismatch(String),
     /// It may not issue certificates.
-    #[error("the certificate of {0} is not an authority's: it says CA:FALSE, or its key usage lacks keyCertSign")]
+    #[error("certificate for {0} is not a CA certificate: it has CA:FALSE or lacks the keyCertSign key usage")]
     NotAnAuthority(String),
     /// It cannot be named as the issuer byte by byte, so that its certificates would not verify.
-    #[error("the subject {0} has a form that cannot be repeated as an issuer")]
+    #[error("CA subject {0} has an unsupported encoding and cannot be used as an issuer name")]
     Subject(String),
     /// The name cannot be written.
     #[error(transparent)]
     Name(#[from] NameError),
     /// The clock shows a time that no certificate can bear.
-    #[error("{0} is outside of the years 1970 to 9999")]
+    #[error("time {0} is outside the supported years 1970 to 9999")]
     Clock(Timestamp),
     /// The library that writes certificates failed.
-    #[error("cannot write the certificate of {name}")]
+    #[error("cannot generate the certificate for {name}")]
     Write {
         /// Whom it is about.
         name: String,
@@ -113,7 +113,7 @@ impl Authority {
         let public = key.public_key_info();
         match candidates.into_iter().find(|candidate| candidate.public_key_info() == public) {
             Some(certificate) => Self::new(certificate, key),
-            None => Err(AuthorityError::Mismatch(subjects.join(" or of "))),
+            None => Err(AuthorityError::Mismatch(subjects.join(" or "))),
         }
     }
 

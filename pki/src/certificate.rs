@@ -76,7 +76,7 @@ pub struct Certificate {
 
 /// The bytes are no certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not an X.509 certificate, or a damaged one")]
+#[error("invalid X.509 certificate")]
 pub struct CertificateError;
 
 impl Certificate {

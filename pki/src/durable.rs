@@ -111,7 +111,7 @@ pub(crate) fn lock(folder: &Utf8Path) -> io::Result<File> {
             Err(TryLockError::WouldBlock) => {
                 return Err(io::Error::new(
                     io::ErrorKind::TimedOut,
-                    "another process keeps it locked: `lslocks` names it",
+                    "timed out waiting for the directory lock; run `lslocks` to find the process that holds it",
                 ));
             }
         }

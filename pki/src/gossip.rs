@@ -70,7 +70,7 @@ pub enum SecretError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// It must count as known to everybody.
-    #[error("{path} has mode {mode:04o}: everybody on this machine could use it; replace it, or chmod 0600")]
+    #[error("{path} is world-accessible (mode {mode:04o}); replace the secret or run `chmod 0600` on it")]
     Exposed {
         /// The file.
         path: Utf8PathBuf,
@@ -78,7 +78,7 @@ pub enum SecretError {
         mode: u32,
     },
     /// The authority's key.
-    #[error("{path} cannot be used")]
+    #[error("invalid private key {path}")]
     Key {
         /// The file.
         path: Utf8PathBuf,
@@ -86,7 +86,7 @@ pub enum SecretError {
         source: KeyError,
     },
     /// The key file.
-    #[error("{path} cannot be used")]
+    #[error("invalid key file {path}")]
     Material {
         /// The file.
         path: Utf8PathBuf,
@@ -94,10 +94,10 @@ pub enum SecretError {
         source: MaterialError,
     },
     /// What lies there is no passphrase.
-    #[error("{0} holds no passphrase: one line with {LEAST_CHARACTERS} characters or more")]
+    #[error("invalid passphrase file {0}: expected one line of at least {LEAST_CHARACTERS} characters")]
     NoPassphrase(Utf8PathBuf),
     /// Two sources for a rotation give one secret.
-    #[error("{0} and {1} give the same secret, so that nothing would be rotated")]
+    #[error("{0} and {1} yield the same secret; key rotation needs two different keys")]
     Same(Utf8PathBuf, Utf8PathBuf),
 }
 
@@ -105,19 +105,19 @@ pub enum SecretError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MaterialError {
     /// More than [`MOST_BYTES`].
-    #[error("larger than {MOST_BYTES} bytes: not a key file")]
+    #[error("key file is larger than {MOST_BYTES} bytes")]
     TooLarge,
     /// Text that is neither hex nor base64.
-    #[error("text that is neither hex nor base64; make one with: openssl rand -base64 32")]
+    #[error("key is neither hex nor base64; generate one with `openssl rand -base64 32`")]
     NotEncoded,
     /// Fewer than [`LEAST_BYTES`].
-    #[error("only {0} bytes, and at least {LEAST_BYTES} are needed; make one with: openssl rand -base64 32")]
+    #[error("key has only {0} bytes, expected at least {LEAST_BYTES}; generate one with `openssl rand -base64 32`")]
     TooShort(usize),
     /// Fewer different bytes than [`LEAST_VARIETY`].
-    #[error("not random: it has only {0} different bytes; make one with: openssl rand -base64 32")]
+    #[error("key is not random (only {0} distinct byte values); generate one with `openssl rand -base64 32`")]
     NotRandom(usize),
     /// A private key or a certificate, which belongs elsewhere.
-    #[error("PEM, not a key file; the authority's private key is given as such")]
+    #[error("expected random bytes, found PEM; pass a CA private key with --ca-key instead")]
     Pem,
 }
 

@@ -30,10 +30,10 @@ pub enum HostError {
     #[error("{0:?} is neither a DNS name nor an IP address")]
     Invalid(String),
     /// A certificate names hosts, not ports.
-    #[error("{0:?} has a port: give the host alone")]
+    #[error("{0:?} includes a port; specify only the host")]
     Port(String),
     /// `0.0.0.0` and `::` are where one listens, not what one is called.
-    #[error("{0} stands for every address: give the host's own")]
+    #[error("{0} is a wildcard address; specify the host's own address")]
     Unspecified(IpAddr),
 }
 

@@ -76,7 +76,7 @@ pub enum IdentityError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// A file is not the PEM that is wanted.
-    #[error("{path} cannot be used")]
+    #[error("cannot load {path}")]
     Pem {
         /// The file.
         path: Utf8PathBuf,
@@ -84,7 +84,7 @@ pub enum IdentityError {
         source: PemError,
     },
     /// A file holds a damaged certificate.
-    #[error("{path} cannot be used")]
+    #[error("cannot load {path}")]
     Certificate {
         /// The file.
         path: Utf8PathBuf,
@@ -92,7 +92,7 @@ pub enum IdentityError {
         source: CertificateError,
     },
     /// Strict verifiers refuse it, ours among them.
-    #[error("{path} is X.509 version {version}, and only version 3 is accepted: issue it anew")]
+    #[error("{path} is X.509 version {version}, but version 3 is required; reissue the certificate")]
     Version {
         /// The file.
         path: Utf8PathBuf,
@@ -100,7 +100,7 @@ pub enum IdentityError {
         version: u32,
     },
     /// Not valid any more.
-    #[error("{path} expired at {}; it is {now}", validity.not_after)]
+    #[error("{path} expired at {}; current time is {now}", validity.not_after)]
     Expired {
         /// The file.
         path: Utf8PathBuf,
@@ -110,7 +110,7 @@ pub enum IdentityError {
         now: Timestamp,
     },
     /// Not valid yet: the clock of this machine, or of the one that issued it, is wrong.
-    #[error("{path} is not valid before {}; it is {now}", validity.not_before)]
+    #[error("{path} is not valid before {}; current time is {now}", validity.not_before)]
     NotYetValid {
         /// The file.
         path: Utf8PathBuf,
@@ -120,10 +120,10 @@ pub enum IdentityError {
         now: Timestamp,
     },
     /// A key of a type that TLS does not use, or a damaged one.
-    #[error("{0} holds a private key that cannot be used")]
+    #[error("{0} contains an invalid or unsupported private key")]
     Key(Utf8PathBuf),
     /// Two files of two pairs.
-    #[error("the private key {key} does not belong to the certificate {certificate}")]
+    #[error("private key {key} does not match certificate {certificate}")]
     Mismatch {
         /// The certificate's file.
         certificate: Utf8PathBuf,
@@ -131,9 +131,7 @@ pub enum IdentityError {
         key: Utf8PathBuf,
     },
     /// It must count as known to everybody.
-    #[error(
-        "{path} has mode {mode:04o}: everybody on this machine could use this private key; replace it, or chmod 0600"
-    )]
+    #[error("private key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
     Exposed {
         /// The key's file.
         path: Utf8PathBuf,
@@ -141,7 +139,7 @@ pub enum IdentityError {
         mode: u32,
     },
     /// A certificate that may not issue others is no authority.
-    #[error("{path} holds the certificate of {subject}, which is no authority's")]
+    #[error("{path} is not a CA certificate (subject {subject})")]
     NotAnAuthority {
         /// The file.
         path: Utf8PathBuf,
@@ -149,10 +147,10 @@ pub enum IdentityError {
         subject: String,
     },
     /// No file of authorities was given.
-    #[error("no authority is given, so nobody could be trusted")]
+    #[error("no trusted CA is configured")]
     NoAuthority,
     /// rustls refused what passed all checks.
-    #[error("cannot prepare TLS with {path}")]
+    #[error("cannot configure TLS with {path}")]
     Tls {
         /// The certificate's file.
         path: Utf8PathBuf,
@@ -328,17 +326,17 @@ impl fmt::Display for Warning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::GroupCanReachKey { path, mode } => {
-                write!(f, "{path} has mode {mode:04o}: a group can reach this private key")
+                write!(f, "private key {path} is group-accessible (mode {mode:04o})")
             }
             Self::AuthorityNotValid { path, validity } => {
                 write!(
                     f,
-                    "an authority in {path} is only valid from {} to {}, and is not trusted",
+                    "ignoring a CA in {path}: it is only valid from {} to {}",
                     validity.not_before, validity.not_after
                 )
             }
             Self::Interrupted { path } => {
-                write!(f, "the replacement of {path} was interrupted; the new certificate is in use")
+                write!(f, "renewal of {path} was interrupted; using the new certificate")
             }
         }
     }

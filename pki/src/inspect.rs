@@ -159,7 +159,7 @@ fn look(path: &Utf8Path) -> Read {
             Err(error) => read.why = Some(error.to_string()),
         }
         if read.key.is_none() && read.why.is_none() {
-            read.why = Some("a private key that is damaged or of an unknown type".into());
+            read.why = Some("private key is corrupt or of an unsupported type".into());
         }
     }
     match pem::certificates(&content.bytes) {
@@ -189,7 +189,7 @@ fn report(file: &Read, all: &[Read], now: Timestamp) -> FileReport {
         let belongs = |other: &&Read| other.certificates.first().is_some_and(|leaf| leaf.public_key_info() == key);
         Content::PrivateKey { certificates: all.iter().filter(belongs).map(|other| other.path.clone()).collect() }
     } else {
-        let why = file.why.clone().unwrap_or_else(|| "nothing in it is known".into());
+        let why = file.why.clone().unwrap_or_else(|| "no certificate or private key found".into());
         if file.holds_key { Content::UnusableKey { why } } else { Content::Unknown { why } }
     };
     let exposure = file.mode.filter(|_| file.holds_key).map(Exposure::of).filter(|reach| *reach != Exposure::Owner);
@@ -219,7 +219,7 @@ fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[Read
         return Verdict::Authority;
     }
     let Some(usage) = certificate.usage() else {
-        return Verdict::Refused("its usages allow it to be neither a server's nor a client's".into());
+        return Verdict::Refused("key usage allows neither server nor client authentication".into());
     };
     let intermediate_ders: Vec<_> = intermediates.iter().map(|other| other.der().clone()).collect();
     let mut named = false;
@@ -240,7 +240,7 @@ fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[Read
     }
     match refusal {
         Some(refusal) => refusal,
-        None if named => Verdict::Refused("its authority did not sign it".into()),
+        None if named => Verdict::Refused("signature does not match the issuing CA".into()),
         None => Verdict::AuthorityAbsent,
     }
 }
@@ -253,7 +253,7 @@ fn authorities(all: &[Read]) -> impl Iterator<Item = (&Utf8Path, &Certificate)> 
 fn explain(certificate: &Certificate, error: &rustls::Error) -> String {
     match certificate.version {
         3 => error.to_string(),
-        version => format!("X.509 version {version}: strict verifiers take version 3 only"),
+        version => format!("X.509 version {version}: strict verifiers require version 3"),
     }
 }
 

@@ -31,7 +31,7 @@ use zeroize::Zeroizing;
 #[derive(Debug, thiserror::Error)]
 pub enum IssueError {
     /// The folder could not be made or locked. Nothing was written.
-    #[error("cannot use the folder {path}")]
+    #[error("cannot create or lock directory {path}")]
     Folder {
         /// The folder.
         path: Utf8PathBuf,
@@ -39,7 +39,7 @@ pub enum IssueError {
         source: io::Error,
     },
     /// One action failed.
-    #[error("cannot carry out: {action}")]
+    #[error("failed to {action}")]
     Apply {
         /// What was to be done.
         action: Box<Action>,

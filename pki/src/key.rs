@@ -33,10 +33,10 @@ pub enum KeyError {
     #[error(transparent)]
     Pem(#[from] PemError),
     /// Neither RSA of 2048 to 8192 bits nor ECDSA on P-256, or its numbers do not fit together.
-    #[error("not an RSA key of 2048 to 8192 bits and not an ECDSA key on P-256 ({0})")]
+    #[error("unsupported private key: expected RSA (2048 to 8192 bits) or ECDSA P-256 ({0})")]
     Rejected(&'static str),
     /// The cryptographic library failed: it has no randomness or no memory.
-    #[error("the cryptographic library could not make or write a key")]
+    #[error("the cryptographic library failed to generate or encode a key")]
     Library,
 }
 

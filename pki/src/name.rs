@@ -57,7 +57,7 @@ pub struct Name(Vec<(Attribute, String)>);
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
     /// Empty, longer than [`LONGEST_VALUE`], or with control characters.
-    #[error("{attribute}={value:?}: 1 to {LONGEST_VALUE} characters are allowed, and no control characters")]
+    #[error("invalid {attribute}={value:?}: expected 1 to {LONGEST_VALUE} characters and no control characters")]
     Value {
         /// Which attribute.
         attribute: String,
@@ -65,13 +65,13 @@ pub enum NameError {
         value: String,
     },
     /// Not two capital letters.
-    #[error("C={0:?}: a country is two capital letters")]
+    #[error("invalid C={0:?}: expected a country code of two uppercase letters")]
     Country(String),
     /// The library that writes certificates takes each attribute once.
-    #[error("{0} is given twice")]
+    #[error("duplicate subject attribute {0}")]
     Twice(String),
     /// The library that writes certificates does not know it.
-    #[error("{0} is not an attribute that is written here")]
+    #[error("unsupported subject attribute {0}")]
     Unknown(String),
 }
 

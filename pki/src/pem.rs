@@ -16,22 +16,22 @@ const LINE_LENGTH: usize = 64;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PemError {
     /// No `-----BEGIN` in it.
-    #[error("not PEM: no line starts with -----BEGIN")]
+    #[error("not PEM: no -----BEGIN line found")]
     NotPem,
     /// A section without an end, or whose content is not base64.
-    #[error("damaged PEM: a section has no end or is not base64")]
+    #[error("invalid PEM: a block has no END line or is not base64")]
     Damaged,
     /// It holds other things.
-    #[error("holds no CERTIFICATE section")]
+    #[error("no CERTIFICATE block found")]
     NoCertificate,
     /// It holds other things.
-    #[error("holds no private key (RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)")]
+    #[error("no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)")]
     NoPrivateKey,
     /// Which of them is meant cannot be known.
-    #[error("holds more than one private key")]
+    #[error("more than one private key found")]
     SeveralPrivateKeys,
     /// The passphrase is not asked for.
-    #[error("the private key is encrypted; decrypt it first: openssl pkey -in FILE -out NEW-FILE")]
+    #[error("private key is encrypted; decrypt it with `openssl pkey -in FILE -out NEW-FILE`")]
     Encrypted,
 }
 

@@ -60,7 +60,7 @@ pub fn find(paths: &[Utf8PathBuf]) -> Found {
     for entry in walk::files(paths) {
         let certificate = match entry {
             Ok(path) if !path.exists() => {
-                found.unseen.push((path, "is not there".into()));
+                found.unseen.push((path, "does not exist".into()));
                 continue;
             }
             Ok(path) if path.extension() == Some("crt") => path,
@@ -127,14 +127,14 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> State {
     let left = |why| State::Left { why, is_due: now + last_call >= certificate.validity.not_after };
     if certificate.version != 3 {
         // Whose it is cannot be told, since no verifier takes it.
-        return left(format!("it is X.509 version {}: make another one", certificate.version));
+        return left(format!("X.509 version {} cannot be renewed; issue a new certificate", certificate.version));
     }
     let Some(issuer) = issuers.iter().find(|issuer| issuer.issued(&certificate)) else {
-        return left(format!("none of the authorities whose keys are here issued it, but {}", certificate.issuer));
+        return left(format!("no CA key found for issuer {}", certificate.issuer));
     };
     let stem = path.file_stem().unwrap_or_default();
     let Some(leaf) = Leaf::like(stem, &certificate) else {
-        return left("it says something that is not issued here".into());
+        return left("certificate has fields that e2d cannot reissue".into());
     };
     match issue::run(durable::folder_of(path), &[leaf], &issuer.authority, None, now) {
         Ok(outcome) => match outcome.plan.report.first() {
@@ -149,7 +149,7 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> State {
 fn read_certificate(path: &Utf8Path) -> Result<Certificate, String> {
     let paths = Paths { certificate: path.into(), key: path.with_extension("key") };
     let pair = pair::read(&paths, pair::belongs).map_err(|error| error.to_string())?;
-    let chain = pem::certificates(&pair.certificate.bytes).map_err(|error| format!("{path} {error}"))?;
+    let chain = pem::certificates(&pair.certificate.bytes).map_err(|error| format!("{path}: {error}"))?;
     let first = chain.into_iter().next().ok_or_else(|| format!("{path} is empty"))?;
     Certificate::parse(first).map_err(|error| format!("{path}: {error}"))
 }

@@ -47,7 +47,7 @@ pub enum RotateError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// They are no certificates.
-    #[error("{path} {source}")]
+    #[error("{path}: {source}")]
     Pem {
         /// Their file.
         path: Utf8PathBuf,
@@ -55,7 +55,7 @@ pub enum RotateError {
         source: PemError,
     },
     /// One of them cannot be read.
-    #[error("{path} holds something else than certificates")]
+    #[error("cannot parse a certificate in {path}")]
     Certificate {
         /// Their file.
         path: Utf8PathBuf,
@@ -113,10 +113,10 @@ impl<'a> Rotation<'a> {
                 let mut others = trusted.iter().filter(|one| next.as_ref() != Some(one));
                 let former = match (others.next(), others.next()) {
                     (Some(former), None) => former.clone(),
-                    (None, _) => return Err(RotateError::OutOfOrder("there is no authority to follow")),
+                    (None, _) => return Err(RotateError::OutOfOrder("no CA certificate to rotate")),
                     (Some(_), Some(_)) => {
                         return Err(RotateError::OutOfOrder(
-                            "which of its certificates has lost its key cannot be told: take the others out first",
+                            "cannot determine which CA certificate lost its key; remove the others from the bundle first",
                         ));
                     }
                 };
@@ -166,7 +166,9 @@ impl<'a> Rotation<'a> {
     fn trust(mut self, key_type: KeyType, now: Timestamp) -> Result<bool, RotateError> {
         if self.has_moved() {
             if self.has_former() {
-                return Err(RotateError::OutOfOrder("the last one still has to be dropped"));
+                return Err(RotateError::OutOfOrder(
+                    "the previous CA rotation is unfinished; run the `drop` step first",
+                ));
             }
             // It was, but for what lies beside it.
             self.tidy()?;
@@ -191,7 +193,7 @@ impl<'a> Rotation<'a> {
             return Ok(false);
         }
         if !self.next.as_ref().is_some_and(|next| self.trusted.contains(next)) {
-            return Err(RotateError::OutOfOrder("there is no new authority that is trusted yet"));
+            return Err(RotateError::OutOfOrder("no new CA is trusted yet; run the `trust` step first"));
         }
         let next = Authority::load(&self.next_files)?;
         let key =
@@ -207,7 +209,7 @@ impl<'a> Rotation<'a> {
             return if self.next.is_none() && !self.has_successor() {
                 Ok(false)
             } else {
-                Err(RotateError::OutOfOrder("the new authority does not issue yet"))
+                Err(RotateError::OutOfOrder("the new CA is not issuing certificates yet; run the `issue` step first"))
             };
         }
         if self.has_former() {

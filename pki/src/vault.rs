@@ -15,7 +15,7 @@ pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
 /// Why a vault did not do what it was asked.
 #[derive(Debug, thiserror::Error)]
-#[error("the secret {name} cannot be {}", if *.writing { "kept" } else { "read" })]
+#[error("cannot {} secret {name}", if *.writing { "write" } else { "read" })]
 pub struct VaultError {
     /// What it is about.
     pub name: String,

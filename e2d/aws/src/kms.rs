@@ -23,7 +23,7 @@ const MOST_CHARACTERS: usize = 200;
 
 /// The text names no key of KMS.
 #[derive(Debug, thiserror::Error)]
-#[error("not the ARN of a key, which is arn:aws:kms:REGION:ACCOUNT:key/ID")]
+#[error("invalid KMS key ARN: expected arn:aws:kms:REGION:ACCOUNT:key/ID")]
 pub struct InvalidArn;
 
 /// The ARN of a key, or of an alias for one. After an alias moves, older backups need the ARN of the previous key.

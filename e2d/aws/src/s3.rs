@@ -159,7 +159,7 @@ impl S3Store {
 }
 
 fn unversioned(object: String) -> StoreError {
-    StoreError::Malformed { object, source: "the server's answer has no ETag".into() }
+    StoreError::Malformed { object, source: "S3 response has no ETag".into() }
 }
 
 /// The whole object's size, from `bytes 0-9/SIZE`.
@@ -220,7 +220,7 @@ impl Store for S3Store {
                 // Nothing of this page is ours, or it has nothing at all.
                 let next = listed.next_continuation_token;
                 if next.is_none() || next == goes_on_by {
-                    let source = "the server says that a list goes on, and not where".into();
+                    let source = "truncated S3 listing has no new continuation token".into();
                     return Err(StoreError::Malformed { object: self.url(prefix.as_str()), source });
                 }
                 goes_on_by = next;

@@ -23,7 +23,7 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 #[tokio::main]
 async fn main() -> Outcome<()> {
     let words: Vec<String> = std::env::args().skip(1).collect();
-    let [folder, archives, seconds] = words.as_slice() else { return Err("see the head of this file".into()) };
+    let [folder, archives, seconds] = words.as_slice() else { return Err("usage: looks DIR SNAPSHOTS SECONDS".into()) };
     let (folder, within) = (Utf8Path::new(folder), Duration::from_secs(seconds.parse()?));
     for revision in 1..=archives.parse()? {
         fill(folder, revision)?;
@@ -69,7 +69,7 @@ fn report(how: &str, looks: u32, start: &Cost) -> Outcome<()> {
     let cpu = (end.cpu_ms - start.cpu_ms) / n;
     writeln!(
         io::stdout(),
-        "{how}: {looks} looks, {wall:.1} ms each, {cpu:.1} ms of CPU each, resident {}",
+        "{how}: {looks} polls, {wall:.1} ms each, {cpu:.1} ms of CPU each, resident {}",
         resident.trim()
     )?;
     Ok(())

@@ -31,7 +31,9 @@ type Outcome<T> = Result<T, Box<dyn Error>>;
 #[tokio::main]
 async fn main() -> Outcome<()> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
-    let [step, folder, rest @ ..] = arguments.as_slice() else { return Err("see the head of this file".into()) };
+    let [step, folder, rest @ ..] = arguments.as_slice() else {
+        return Err("usage: throughput write|check|fetch|stream DIR [ARGUMENT]".into());
+    };
     let store: Arc<dyn Store> = Arc::new(FolderStore::new(folder.as_str(), Base::Create));
     let start = Instant::now();
     let bytes = match (step.as_str(), rest) {
@@ -39,7 +41,7 @@ async fn main() -> Outcome<()> {
         ("stream", [mib]) => write(&*store, &mut Stream::new(mib.parse::<u64>()? << 20)).await?,
         ("check", []) => check(&store, Utf8Path::new(folder)).await?,
         ("fetch", [file]) => fetch(&store, Utf8Path::new(file)).await?,
-        _ => return Err("see the head of this file".into()),
+        _ => return Err("usage: throughput write|check|fetch|stream DIR [ARGUMENT]".into()),
     };
     report(step, bytes, start)
 }
@@ -67,7 +69,7 @@ async fn write(store: &dyn Store, source: &mut (dyn AsyncRead + Send + Unpin)) -
 
 async fn only(store: &Arc<dyn Store>) -> Outcome<archive::Archive> {
     let mut contents = catalogue::read(store, &Keys::default()).await?;
-    Ok(contents.archives.pop().ok_or("there is no archive")?.archive)
+    Ok(contents.archives.pop().ok_or("no snapshot found")?.archive)
 }
 
 async fn check(store: &Arc<dyn Store>, folder: &Utf8Path) -> Outcome<u64> {

@@ -33,13 +33,13 @@ const MAX_INLINE_BYTES: u64 = 64 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum BoltError {
     /// The file itself cannot be read.
-    #[error("the file cannot be read")]
+    #[error("cannot read the bbolt file")]
     Io(#[from] io::Error),
     /// There is no valid meta page.
-    #[error("not a bolt file: {0}")]
+    #[error("not a bbolt file: {0}")]
     NotBolt(&'static str),
     /// The file ends before its last page.
-    #[error("the file has {actual_bytes} bytes, its pages take {needed_bytes}")]
+    #[error("file is truncated: found {actual_bytes} bytes, expected {needed_bytes}")]
     Truncated {
         /// The file's size.
         actual_bytes: u64,
@@ -55,7 +55,7 @@ pub enum BoltError {
         what: &'static str,
     },
     /// A value is larger than the caller is ready to read.
-    #[error("page {page}: a value of {size_bytes} bytes, where at most {limit_bytes} are expected")]
+    #[error("page {page}: value of {size_bytes} bytes exceeds the limit of {limit_bytes}")]
     TooLarge {
         /// The page's number.
         page: u64,
@@ -116,7 +116,7 @@ impl<R: Read + Seek> Bolt<R> {
         let mut value = Vec::new();
         while cursor.advance(self, reached)? {
             if !cursor.is_bucket() || buckets.len() == MAX_BUCKETS {
-                return Err(BoltError::Page { page: self.meta.root, what: "not a list of buckets" });
+                return Err(BoltError::Page { page: self.meta.root, what: "invalid bucket list" });
             }
             cursor.value(self, MAX_INLINE_BYTES, &mut value)?;
             buckets.insert(cursor.key().to_vec(), value.clone());
@@ -132,7 +132,7 @@ impl<R: Read + Seek> Bolt<R> {
 impl Bucket {
     /// A bucket's value in its parent: the root page and a counter, then the page itself if that is 0.
     fn parse(value: &[u8]) -> Result<Self, BoltError> {
-        let wrong = BoltError::Page { page: 0, what: "a bucket without a root" };
+        let wrong = BoltError::Page { page: 0, what: "bucket has no root page" };
         let Some((root, rest)) = value.split_first_chunk::<8>() else { return Err(wrong) };
         match (u64::from_le_bytes(*root), rest.get(8..)) {
             (0, Some(page)) if !page.is_empty() => Ok(Self(Root::Inline(page.to_vec()))),
@@ -166,12 +166,12 @@ impl Reached {
     fn mark(&mut self, page: u64, length: u64) -> Result<(), BoltError> {
         let end = page.saturating_add(length);
         if page < 2 || end > self.pages {
-            return Err(BoltError::Page { page, what: "outside the file" });
+            return Err(BoltError::Page { page, what: "page is out of bounds" });
         }
         for id in page..end {
             let (word, bit) = ((id / 64) as usize, 1 << (id % 64));
             if self.bits[word] & bit != 0 {
-                return Err(BoltError::Page { page, what: "reached twice" });
+                return Err(BoltError::Page { page, what: "page is referenced twice" });
             }
             self.bits[word] |= bit;
         }

@@ -87,16 +87,16 @@ pub enum Why {
 impl fmt::Display for Why {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::OtherLineage(lineage) => write!(f, "it belongs to lineage {lineage}"),
-            Self::LaterEpoch => f.write_str("it was taken in a later epoch"),
-            Self::Fenced => f.write_str("it was taken in an epoch that had ended"),
-            Self::Outlived => f.write_str("it was made for a pause that is over"),
-            Self::Unverified => f.write_str("it was never read back"),
-            Self::Unread(reason) => write!(f, "whether it is sound cannot be read: {reason}"),
-            Self::Failed(reason) => write!(f, "it was restored for practice, and that went wrong: {reason}"),
-            Self::Damaged(reason) => write!(f, "it is damaged: {reason}"),
-            Self::Unreadable(reason) => write!(f, "it cannot be read here: {reason}"),
-            Self::Incomplete => f.write_str("it was never finished"),
+            Self::OtherLineage(lineage) => write!(f, "belongs to lineage {lineage}"),
+            Self::LaterEpoch => f.write_str("taken in a later epoch"),
+            Self::Fenced => f.write_str("taken in a fenced epoch"),
+            Self::Outlived => f.write_str("taken for a pause that has since ended"),
+            Self::Unverified => f.write_str("not verified"),
+            Self::Unread(reason) => write!(f, "cannot read the verification result: {reason}"),
+            Self::Failed(reason) => write!(f, "restore drill failed: {reason}"),
+            Self::Damaged(reason) => write!(f, "corrupt: {reason}"),
+            Self::Unreadable(reason) => write!(f, "unreadable: {reason}"),
+            Self::Incomplete => f.write_str("upload is incomplete"),
         }
     }
 }

@@ -100,7 +100,9 @@ fn done<T>(what: &str, result: Result<T, StoreError>) -> Result<T, Violation> {
 
 /// The operation should have been refused because of its condition.
 fn refused<T: fmt::Debug>(what: &str, result: &Result<T, StoreError>) -> Result<(), Violation> {
-    ensure(matches!(result, Err(StoreError::Conflict { .. })), || format!("{what}: not a conflict: {result:?}"))
+    ensure(matches!(result, Err(StoreError::Conflict { .. })), || {
+        format!("{what}: expected a conflict, got {result:?}")
+    })
 }
 
 async fn get(store: &Arc<dyn Store>, key: &Key) -> Result<Option<Object>, Violation> {
@@ -114,7 +116,7 @@ async fn create(store: &Arc<dyn Store>, key: &Key, bytes: &[u8]) -> Result<Versi
 async fn list_all(store: &Arc<dyn Store>, prefix: &str) -> Result<Vec<Entry>, Violation> {
     let prefix = Prefix::new(prefix).map_err(|error| Violation(error.to_string()))?;
     let page = done("list", store.list(&prefix, None, 1000).await)?;
-    ensure(!page.more, || format!("a list of {} entries has more", page.entries.len()))?;
+    ensure(!page.more, || format!("listing is truncated at {} entries", page.entries.len()))?;
     Ok(page.entries)
 }
 

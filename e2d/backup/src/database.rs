@@ -31,13 +31,13 @@ pub const MAX_VALUE_BYTES: u64 = 64 * 1024 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum DatabaseError {
     /// The file is no bolt file, or a damaged one.
-    #[error("the database cannot be read")]
+    #[error("cannot read the etcd database")]
     Bolt(#[from] BoltError),
     /// It is a bolt file, but not etcd's.
-    #[error("not an etcd database: there is no bucket {0:?}")]
+    #[error("not an etcd database: bucket {0:?} is missing")]
     NotEtcd(&'static str),
     /// A record of the keyspace is not what it has to be.
-    #[error("the record {position} is damaged: {what}")]
+    #[error("corrupt record {position}: {what}")]
     Record {
         /// Its place in the keyspace.
         position: Position,
@@ -45,7 +45,7 @@ pub enum DatabaseError {
         what: &'static str,
     },
     /// An entry outside the keyspace is not what it has to be.
-    #[error("an entry of bucket {bucket:?} is damaged: {what}")]
+    #[error("corrupt entry in bucket {bucket:?}: {what}")]
     Entry {
         /// The bucket it lies in.
         bucket: &'static str,
@@ -53,7 +53,7 @@ pub enum DatabaseError {
         what: String,
     },
     /// The revision that was asked for is not in the database.
-    #[error("revision {asked} is not in the database, which holds {oldest} to {newest}")]
+    #[error("revision {asked} is outside the database's range of {oldest} to {newest}")]
     NotHeld {
         /// What was asked for.
         asked: Revision,

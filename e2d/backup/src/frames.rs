@@ -52,7 +52,7 @@ impl<W: Write> Sealer<W> {
     fn seal(&mut self, is_last: bool) -> io::Result<()> {
         let nonce = self.counter.next(is_last)?;
         let sealed = self.key.seal_in_place_append_tag(nonce, Aad::empty(), &mut self.frame);
-        sealed.map_err(|_| io::Error::other("the cryptographic library refused to seal"))?;
+        sealed.map_err(|_| io::Error::other("encryption failed"))?;
         self.sink.write_all(&self.frame)?;
         self.frame.clear();
         Ok(())
@@ -130,7 +130,7 @@ impl<R: Read> Read for Opener<R> {
 
 /// A frame is not the one that was sealed there.
 #[derive(Debug, thiserror::Error)]
-#[error("frame {number} is not the one that was sealed there")]
+#[error("encrypted frame {number} failed authentication")]
 pub(crate) struct Unsealed {
     number: u64,
 }

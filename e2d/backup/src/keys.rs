@@ -62,13 +62,13 @@ pub struct Wrapped {
 #[derive(Debug, thiserror::Error)]
 pub enum MasterKeyError {
     /// Whoever holds it cannot be asked now.
-    #[error("the master key cannot be reached")]
+    #[error("master key is unavailable")]
     Unreachable(#[source] Box<dyn Error + Send + Sync>),
     /// It is another key, or the wrapped one was changed.
-    #[error("the master key does not fit")]
+    #[error("wrong master key")]
     Unfit,
     /// The key is disabled or deleted, or access to it is denied. Operator action is required.
-    #[error("the master key cannot be used: {0}")]
+    #[error("cannot use the master key: {0}")]
     Refused(String),
 }
 
@@ -99,7 +99,7 @@ impl From<ArchiveName> for KeyPlace {
 
 impl fmt::Display for KeyPlace {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the data key {}", self.object)
+        write!(f, "data key {}", self.object)
     }
 }
 
@@ -107,7 +107,7 @@ impl fmt::Display for KeyPlace {
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// The store did not say.
-    #[error("{place} cannot be read or stored")]
+    #[error("cannot read or write {place}")]
     Store {
         /// Where it lies.
         place: KeyPlace,
@@ -115,19 +115,19 @@ pub enum KeyError {
         source: StoreError,
     },
     /// What it belongs to is encrypted, and it is not there.
-    #[error("{place} is needed, and not in the store")]
+    #[error("{place} is missing from the backup store")]
     Missing {
         /// Where it lies.
         place: KeyPlace,
     },
     /// What lies there is no key that this version can read.
-    #[error("{place} cannot be understood")]
+    #[error("cannot parse {place}")]
     Malformed {
         /// Where it lies.
         place: KeyPlace,
     },
     /// None of ours has this id.
-    #[error("{place} is wrapped by the master key {master}, which is not given")]
+    #[error("{place} is encrypted with master key {master}, which is not configured")]
     Unknown {
         /// Where it lies.
         place: KeyPlace,
@@ -135,7 +135,7 @@ pub enum KeyError {
         master: String,
     },
     /// The right one, by its id, cannot be used.
-    #[error("{place} cannot be unwrapped or wrapped by the master key {master}")]
+    #[error("cannot encrypt or decrypt {place} with master key {master}")]
     Master {
         /// Where it lies.
         place: KeyPlace,
@@ -350,7 +350,8 @@ impl DataKey {
 
 fn random<const N: usize>() -> Result<[u8; N], MasterKeyError> {
     let mut bytes = [0; N];
-    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| MasterKeyError::Unreachable("no random numbers".into()))?;
+    aws_lc_rs::rand::fill(&mut bytes)
+        .map_err(|_| MasterKeyError::Unreachable("random number generator failed".into()))?;
     Ok(bytes)
 }
 

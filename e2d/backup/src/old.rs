@@ -30,22 +30,22 @@ use tokio::io::AsyncRead;
 #[derive(Debug, thiserror::Error)]
 pub enum OldError {
     /// Its bytes do not come.
-    #[error("it cannot be read")]
+    #[error("cannot read the backup")]
     Source(#[source] io::Error),
     /// What it is packed in is damaged.
-    #[error("it is damaged, or cut off")]
+    #[error("backup is corrupt or truncated")]
     Packed(#[source] io::Error),
     /// There is no key.
-    #[error("it is encrypted with a key that was made from the authority's, and that is not given")]
+    #[error("backup is encrypted with a key derived from the CA key, which was not provided")]
     NoKey,
     /// The key is another one.
-    #[error("it is encrypted with a key that was made from another authority's")]
+    #[error("backup is encrypted with a key derived from a different CA key")]
     OtherKey,
     /// What was summed up at its end is something else.
-    #[error("it is damaged: its bytes are not those that were backed up")]
+    #[error("backup is corrupt: checksum mismatch")]
     Changed,
     /// It has another size than it says.
-    #[error("it is damaged, or cut off: it has {found_bytes} bytes, and says that they are {claimed_bytes}")]
+    #[error("backup is corrupt or truncated: found {found_bytes} bytes, expected {claimed_bytes}")]
     Size {
         /// What it says.
         claimed_bytes: u64,
@@ -53,10 +53,10 @@ pub enum OldError {
         found_bytes: u64,
     },
     /// It is no database.
-    #[error("it holds no whole database of etcd")]
+    #[error("backup does not contain a complete etcd database")]
     Database(#[source] DatabaseError),
     /// The database cannot be written to the local disk. This says nothing about the backup.
-    #[error("its database cannot be unpacked in {folder}")]
+    #[error("cannot extract the database into {folder}")]
     Scratch {
         /// Where.
         folder: Utf8PathBuf,
@@ -64,7 +64,7 @@ pub enum OldError {
         source: io::Error,
     },
     /// The cryptographic library failed.
-    #[error("the cryptographic library refused to decrypt it")]
+    #[error("the cryptographic library failed to decrypt the backup")]
     Library,
 }
 

@@ -24,7 +24,7 @@ enum Piece {
 }
 
 fn broken() -> io::Error {
-    io::Error::new(io::ErrorKind::BrokenPipe, "the other side stopped before the end")
+    io::Error::new(io::ErrorKind::BrokenPipe, "stream closed unexpectedly")
 }
 
 /// A pipe from a blocking thread to asynchronous code.

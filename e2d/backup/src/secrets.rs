@@ -27,16 +27,16 @@ pub type Secrets = BTreeMap<String, Zeroizing<String>>;
 #[derive(Debug, thiserror::Error)]
 pub enum SecretsError {
     /// No master key encrypts.
-    #[error("backups are not encrypted: secrets are kept under a master key alone")]
+    #[error("backing up secrets requires a master key, but backup encryption is off")]
     InClear,
     /// The data key.
     #[error(transparent)]
     Key(#[from] KeyError),
     /// The store.
-    #[error("the secrets cannot be kept or read")]
+    #[error("cannot read or write the secrets backup")]
     Store(#[from] StoreError),
     /// It is not what was kept.
-    #[error("{object} is damaged")]
+    #[error("{object} is corrupt")]
     Damaged {
         /// Which.
         object: String,

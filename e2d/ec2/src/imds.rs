@@ -37,7 +37,7 @@ impl Imds {
     /// Reads the identity document.
     pub async fn identity(&self) -> Result<Identity, Error> {
         let document = self.get("/latest/dynamic/instance-identity/document").await?;
-        let document = document.ok_or_else(|| Error::Metadata("there is no identity document".to_owned()))?;
+        let document = document.ok_or_else(|| Error::Metadata("instance identity document not found".to_owned()))?;
         serde_json::from_str(&document).map_err(|error| Error::Metadata(format!("invalid identity document: {error}")))
     }
 

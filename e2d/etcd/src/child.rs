@@ -91,7 +91,7 @@ impl fmt::Display for User {
 #[derive(Debug, thiserror::Error)]
 pub enum SpawnError {
     /// The flags cannot be made. Nothing was changed.
-    #[error("etcd cannot be started as configured")]
+    #[error("invalid etcd configuration")]
     Launch(#[from] LaunchError),
     /// Another process uses the data directory.
     #[error("data directory {data_dir} is in use by {user}")]
@@ -102,7 +102,7 @@ pub enum SpawnError {
         user: User,
     },
     /// Whether anybody uses the data directory cannot be seen. Nothing was changed.
-    #[error("cannot see whether another process uses data directory {data_dir}")]
+    #[error("cannot check whether data directory {data_dir} is in use")]
     Unseen {
         /// The directory.
         data_dir: Utf8PathBuf,
@@ -110,7 +110,7 @@ pub enum SpawnError {
         source: io::Error,
     },
     /// A file of ours could not be read or written.
-    #[error("e2d's files in {home} could not be prepared")]
+    #[error("cannot prepare state directory {home}")]
     Prepare {
         /// e2d's folder.
         home: Utf8PathBuf,
@@ -118,7 +118,7 @@ pub enum SpawnError {
         source: io::Error,
     },
     /// The program could not be run.
-    #[error("{program} could not be started")]
+    #[error("cannot start {program}")]
     Start {
         /// The program.
         program: Utf8PathBuf,
@@ -126,7 +126,7 @@ pub enum SpawnError {
         source: io::Error,
     },
     /// It was started, could not be watched, and was ended again: nobody would have stopped it.
-    #[error("{program} was started and ended again, because it cannot be watched")]
+    #[error("stopped {program} after starting it because the process cannot be monitored")]
     Watch {
         /// The program.
         program: Utf8PathBuf,
@@ -139,7 +139,7 @@ pub enum SpawnError {
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
     /// The record could not be read or written, or the process on it not be looked at.
-    #[error("the record of etcd's process in {home} could not be followed")]
+    #[error("cannot find the etcd process from its state file in {home}")]
     Record {
         /// e2d's folder.
         home: Utf8PathBuf,
@@ -147,7 +147,7 @@ pub enum FindError {
         source: io::Error,
     },
     /// The process could not be watched.
-    #[error("etcd's process {pid} could not be watched")]
+    #[error("cannot monitor etcd process {pid}")]
     Process {
         /// Its process id.
         pid: i32,
@@ -241,7 +241,7 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
         }
         if !process::has_ended(&pidfd) {
             let pid = identity.pid();
-            tracing::info!(pid, gate = ?record.gate, version = %record.version, "running etcd found");
+            tracing::info!(pid, gate = ?record.gate, version = %record.version, "found running etcd process");
             let watched = Child::watch(pidfd, identity, record, home);
             let child = watched.map_err(|source| FindError::Process { pid, source })?;
             return Ok(Found::Running(Box::new(child)));
@@ -354,9 +354,9 @@ impl Child {
                 let status = process::reap(self.pidfd.get_ref());
                 let exit = explain(&self.home, self.record.run, status).unwrap_or_else(|_| exit::classify(status, ""));
                 if let Err(error) = Record::forget(&self.home) {
-                    tracing::warn!(%error, "record of an ended etcd not removed");
+                    tracing::warn!(%error, "failed to remove etcd process state file");
                 }
-                tracing::info!(pid = self.pid(), cause = ?exit.cause, "etcd ended");
+                tracing::info!(pid = self.pid(), cause = ?exit.cause, "etcd exited");
                 exit
             })
             .await
@@ -372,7 +372,7 @@ impl Child {
         if let Ok(exit) = tokio::time::timeout(patience, self.ended()).await {
             return exit;
         }
-        tracing::warn!(pid = self.pid(), ?patience, "etcd did not end when asked, killing it");
+        tracing::warn!(pid = self.pid(), ?patience, "etcd did not stop gracefully; sending SIGKILL");
         self.kill().await
     }
 

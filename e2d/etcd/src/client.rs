@@ -161,7 +161,7 @@ impl Client {
         let options = credentials.map(|Credentials { user, password }| {
             ConnectOptions::new().with_user(user, password.expose_secret()).with_auto_token_refresh(true)
         });
-        let call = Call { name: "log in", place: &name, changes: false };
+        let call = Call { name: "authenticate", place: &name, changes: false };
         let raw = tokio::time::timeout(DEADLINE, Raw::from_channel(channel, options));
         let raw = raw.await.map_err(|_| call.timed_out())?.map_err(|error| call.failed(&error))?;
         Ok(Self { raw, place: name, deadline: DEADLINE })
@@ -218,7 +218,7 @@ impl Client {
         let urls: Vec<String> = peer_urls.iter().map(ToString::to_string).collect();
         let options = Some(MemberAddOptions::new().with_is_learner());
         let answer = self.wait(call, self.raw.cluster_client().member_add(urls, options)).await?;
-        let added = answer.member().ok_or_else(|| call.malformed("the answer names no member"))?;
+        let added = answer.member().ok_or_else(|| call.malformed("response has no member"))?;
         Ok((MemberId(added.id()), listed(answer.member_list())))
     }
 
@@ -340,14 +340,14 @@ impl Client {
             delete(after_marker, after_prefix),
             TxnOp::put(MARKER, marker, None),
         ]);
-        let call = self.changes("mark as restored");
+        let call = self.changes("write restore marker");
         let answer = self.wait(call, self.raw.kv_client().txn(txn)).await?;
         Ok(Revision(head(call, answer.header())?.revision()))
     }
 
     /// The marker, by a linearizable read.
     pub async fn marker(&self) -> Result<Option<Vec<u8>>, CallError> {
-        let answer = self.wait(self.asks("read marker"), self.raw.kv_client().get(MARKER, None)).await?;
+        let answer = self.wait(self.asks("read restore marker"), self.raw.kv_client().get(MARKER, None)).await?;
         Ok(answer.kvs().first().map(|marker| marker.value().to_vec()))
     }
 
@@ -378,7 +378,7 @@ impl std::fmt::Debug for Client {
 }
 
 fn head<'a>(call: Call<'_>, header: Option<&'a ResponseHeader>) -> Result<&'a ResponseHeader, CallError> {
-    header.ok_or_else(|| call.malformed("the answer has no header"))
+    header.ok_or_else(|| call.malformed("response has no header"))
 }
 
 fn listed(members: &[etcd_client::Member]) -> Vec<Member> {

@@ -135,7 +135,7 @@ pub struct Damage {
 
 /// A directory could not be looked at. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-#[error("{path} could not be inspected")]
+#[error("cannot inspect {path}")]
 pub struct InspectError {
     /// What could not be read.
     pub path: Utf8PathBuf,
@@ -253,7 +253,7 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
     if !has_log {
         return Ok(match (snapshot, database_bytes) {
             (Some(_), _) => {
-                let what = "there are snapshots and no log".to_owned();
+                let what = "raft snapshots exist but the WAL is missing".to_owned();
                 Contents::Damaged(Damage { file: log, offset: 0, what, ids: None })
             }
             (None, Some(database_bytes)) => Contents::Unlogged { database_bytes },
@@ -270,7 +270,7 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
     };
     let ids = Some((wal.cluster, wal.member));
     if database_bytes.is_none() && wal.snapshot.index > 0 {
-        let what = "the log begins where a snapshot ended, and there is no database".to_owned();
+        let what = "the WAL starts at a raft snapshot but the database is missing".to_owned();
         return Ok(Contents::Damaged(Damage { file: database, offset: 0, what, ids }));
     }
     Ok(Contents::Member(MemberData {

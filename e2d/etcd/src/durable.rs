@@ -28,7 +28,7 @@ pub fn private_dir(path: &Utf8Path) -> io::Result<()> {
         Ok(()) => {}
         Err(e) if e.kind() == io::ErrorKind::AlreadyExists => {
             if !fs_err::metadata(path)?.is_dir() {
-                return Err(io::Error::new(io::ErrorKind::NotADirectory, format!("`{path}` is not a folder")));
+                return Err(io::Error::new(io::ErrorKind::NotADirectory, format!("`{path}` is not a directory")));
             }
             fs_err::set_permissions(path, std::os::unix::fs::PermissionsExt::from_mode(0o700))?;
             return Ok(());

@@ -148,7 +148,7 @@ impl Default for Tuning {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LaunchError {
     /// The name cannot be written into `--initial-cluster`.
-    #[error("member name {name:?} is empty or has one of `=`, `,`")]
+    #[error("invalid member name {name:?}: must not be empty or contain `=` or `,`")]
     Name {
         /// The name.
         name: String,
@@ -160,31 +160,33 @@ pub enum LaunchError {
         path: Utf8PathBuf,
     },
     /// A needed list of URLs is empty.
-    #[error("no {what} given")]
+    #[error("no {what} configured")]
     NoUrl {
         /// Which.
         what: &'static str,
     },
     /// etcd binds to addresses, not names.
-    #[error("cannot listen on {url}: its host is not an IP address")]
+    #[error("cannot listen on {url}: host must be an IP address")]
     NotAnAddress {
         /// The URL.
         url: Url,
     },
     /// `https` without certificates.
-    #[error("{url} needs a certificate, a key and an authority, and none are given")]
+    #[error("{url} requires a certificate, key and CA, but none are configured")]
     NoCertificate {
         /// The URL.
         url: Url,
     },
     /// The member is not among those it starts with.
-    #[error("member {name:?} with its peer URLs is not in the list it starts with")]
+    #[error("member {name:?} and its peer URLs are not in the initial cluster")]
     NotListed {
         /// The member's name.
         name: String,
     },
     /// Times that etcd refuses.
-    #[error("election time-out {election:?} must be at least five heartbeats of {heartbeat:?} and at most 50 s")]
+    #[error(
+        "election timeout {election:?} must be at least 5 times the heartbeat interval ({heartbeat:?}) and at most 50s"
+    )]
     Election {
         /// Heartbeat interval.
         heartbeat: Duration,
@@ -192,7 +194,7 @@ pub enum LaunchError {
         election: Duration,
     },
     /// An extra argument that this version does not know.
-    #[error("--{flag} is not known to etcd {version}: {hint}")]
+    #[error("etcd {version} does not support --{flag}: {hint}")]
     Unknown {
         /// The flag, without dashes.
         flag: String,

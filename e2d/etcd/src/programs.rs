@@ -57,7 +57,7 @@ pub struct RestorePrograms {
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
     /// There is none.
-    #[error("no {name} in {}: install {install}, or name its folder with --etcd-bin-dir", looked_in.join(", "))]
+    #[error("{name} not found in {}; install {install} or set --etcd-bin-dir", looked_in.join(", "))]
     Missing {
         /// The program's name.
         name: &'static str,
@@ -67,7 +67,7 @@ pub enum FindError {
         install: &'static str,
     },
     /// There is one, but nobody may run it.
-    #[error("{path} is not executable: set its mode, or install {install}")]
+    #[error("{path} is not executable; run `chmod +x` on it or install {install}")]
     NotExecutable {
         /// The file.
         path: Utf8PathBuf,
@@ -75,7 +75,7 @@ pub enum FindError {
         install: &'static str,
     },
     /// It could not be run, as with a program for another machine.
-    #[error("{path} could not be run: install {install} for this machine")]
+    #[error("cannot execute {path}; install {install} for this platform")]
     Run {
         /// The file.
         path: Utf8PathBuf,
@@ -85,7 +85,7 @@ pub enum FindError {
         source: io::Error,
     },
     /// It did not say its version in time.
-    #[error("{path} did not say its version within {} s", within.as_secs())]
+    #[error("version check of {path} timed out after {}s", within.as_secs())]
     Silent {
         /// The file.
         path: Utf8PathBuf,
@@ -93,7 +93,7 @@ pub enum FindError {
         within: Duration,
     },
     /// The system did not let it be asked, as it does when memory is short.
-    #[error("{path} could not be asked for its version")]
+    #[error("cannot check the version of {path}")]
     Unasked {
         /// The file.
         path: Utf8PathBuf,
@@ -101,7 +101,7 @@ pub enum FindError {
         source: io::Error,
     },
     /// Its version is not one that can be used.
-    #[error("{path} cannot be used: install {install}")]
+    #[error("{path} has an unsupported version; install {install}")]
     Version {
         /// The file.
         path: Utf8PathBuf,
@@ -111,7 +111,7 @@ pub enum FindError {
         source: VersionError,
     },
     /// Its version is one that etcd has, but too old for this task.
-    #[error("{path} is {found}, which is too old: install {install}")]
+    #[error("{path} is too old (version {found}); install {install}")]
     TooOld {
         /// The file.
         path: Utf8PathBuf,
@@ -135,7 +135,7 @@ type Wanted = (&'static str, &'static str);
 
 const ETCD: Wanted = ("etcd", "etcd 3.4 to 3.7 (Debian: etcd-server)");
 const ETCDUTL: Wanted = ("etcdutl", "etcdutl 3.5.10 or newer (Debian 13: etcd-client)");
-const ETCDCTL: Wanted = ("etcdctl", "the etcdctl of 3.4 (Debian 12: etcd-client)");
+const ETCDCTL: Wanted = ("etcdctl", "etcdctl 3.4 (Debian 12: etcd-client)");
 
 /// Finds the programs: `etcd` in `bin_dir` if one is given, else in the folders of `path`; the tools beside it first.
 ///
@@ -176,7 +176,7 @@ async fn find_of_3_4(folders: &[Utf8PathBuf], within: Duration) -> Result<Progra
         return Err(error);
     }
     let looked_in = match other {
-        Some(newer) => vec![format!("{newer} (which is newer)")],
+        Some(newer) => vec![format!("{newer} (newer than 3.4)")],
         None => folders.iter().map(ToString::to_string).collect(),
     };
     Err(FindError::Missing { name: ETCDCTL.0, looked_in, install: ETCDCTL.1 })
@@ -231,7 +231,7 @@ async fn version_of((name, install): Wanted, path: &Utf8Path, within: Duration) 
 /// memory or threads.
 fn cut_short(output: &std::process::Output) -> Option<io::Error> {
     if let Some(signal) = output.status.signal() {
-        return Some(io::Error::other(format!("it was ended by signal {signal}")));
+        return Some(io::Error::other(format!("terminated by signal {signal}")));
     }
     let said = String::from_utf8_lossy(&output.stderr);
     let gave_up = said.lines().find(|line| line.starts_with("runtime: ") || line.starts_with("fatal error: "))?;

@@ -41,16 +41,16 @@ pub struct Restored {
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
     /// A restored member founds a cluster.
-    #[error("a restore needs the founders and the token of a new cluster")]
+    #[error("restore requires an initial cluster and a cluster token")]
     NotFounding,
     /// This member is not one of those founders.
-    #[error("member {name:?} with its peer URLs is not among the founders")]
+    #[error("member {name:?} and its peer URLs are not in the initial cluster")]
     NotAFounder {
         /// The member's name.
         name: String,
     },
     /// There is data already.
-    #[error("data directory {data_dir} is not empty: a restore does not replace data")]
+    #[error("data directory {data_dir} is not empty; restore does not overwrite existing data")]
     NotEmpty {
         /// The directory.
         data_dir: Utf8PathBuf,
@@ -64,7 +64,7 @@ pub enum RestoreError {
         user: child::User,
     },
     /// A file or folder could not be read or written.
-    #[error("{path} could not be prepared for a restore")]
+    #[error("cannot prepare {path} for restore")]
     Io {
         /// Which.
         path: Utf8PathBuf,
@@ -72,13 +72,13 @@ pub enum RestoreError {
         source: io::Error,
     },
     /// A directory could not be looked at.
-    #[error("the data directory could not be inspected")]
+    #[error("cannot inspect the data directory")]
     Inspect(#[from] InspectError),
     /// Remains of an earlier start could not be moved out of the way.
-    #[error("what is left of an earlier start could not be set aside")]
+    #[error("cannot quarantine data left by an earlier start")]
     SetAside(#[from] QuarantineError),
     /// The tool failed.
-    #[error("{program} could not restore {database}: {said}")]
+    #[error("{program} failed to restore {database}: {said}")]
     Tool {
         /// The tool.
         program: Utf8PathBuf,
@@ -88,7 +88,7 @@ pub enum RestoreError {
         said: String,
     },
     /// The tool made something else than was asked for.
-    #[error("the restored data is not that of member {} in cluster {}: {found}", expected.member, expected.cluster)]
+    #[error("restored data has the wrong identity: expected member {} in cluster {}, found {found}", expected.member, expected.cluster)]
     Unexpected {
         /// Whose it should be.
         expected: Restored,

@@ -71,7 +71,7 @@ impl Latency {
 #[derive(Debug, thiserror::Error)]
 pub enum ScrapeError {
     /// It did not answer in time.
-    #[error("etcd did not answer {path} within {within:?}")]
+    #[error("etcd request {path} timed out after {within:?}")]
     Timeout {
         /// What was asked.
         path: &'static str,
@@ -79,7 +79,7 @@ pub enum ScrapeError {
         within: Duration,
     },
     /// It cannot be reached.
-    #[error("etcd cannot be reached by {socket}")]
+    #[error("cannot connect to etcd at {socket}")]
     Connect {
         /// Its socket.
         socket: String,
@@ -87,7 +87,7 @@ pub enum ScrapeError {
         source: std::io::Error,
     },
     /// The answer broke off, or was too long.
-    #[error("etcd's answer to {path} could not be read: {what}")]
+    #[error("cannot read etcd's response to {path}: {what}")]
     Read {
         /// What was asked.
         path: &'static str,
@@ -95,7 +95,7 @@ pub enum ScrapeError {
         what: String,
     },
     /// An answer with another status than was expected.
-    #[error("etcd answered {path} with status {status}")]
+    #[error("etcd returned HTTP {status} for {path}")]
     Status {
         /// What was asked.
         path: &'static str,

@@ -40,7 +40,7 @@ pub struct Scratch {
 #[derive(Debug, thiserror::Error)]
 pub enum ScratchError {
     /// Its folder could not be prepared.
-    #[error("{dir} could not be prepared for a server")]
+    #[error("cannot prepare {dir} for a temporary etcd")]
     Io {
         /// The folder.
         dir: Utf8PathBuf,
@@ -48,7 +48,7 @@ pub enum ScratchError {
         source: io::Error,
     },
     /// It ended.
-    #[error("{program} ended on a copy of the data, {status}: {said}")]
+    #[error("temporary etcd ({program}) exited with {status}; last log line: {said}")]
     Ended {
         /// The program.
         program: Utf8PathBuf,
@@ -58,7 +58,7 @@ pub enum ScratchError {
         said: String,
     },
     /// It cannot be asked.
-    #[error("the server on a copy of the data cannot be asked")]
+    #[error("cannot query the temporary etcd")]
     Ask(#[from] CallError),
 }
 
@@ -131,5 +131,5 @@ fn arguments(program: &Program) -> Vec<String> {
 fn last_words(log: &Utf8Path) -> String {
     let said = fs_err::read(log).unwrap_or_default();
     let said = String::from_utf8_lossy(said.get(said.len().saturating_sub(MOST_SAID)..).unwrap_or(&said)).into_owned();
-    said.lines().next_back().unwrap_or("it said nothing").to_owned()
+    said.lines().next_back().unwrap_or("no output").to_owned()
 }

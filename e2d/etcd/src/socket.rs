@@ -29,7 +29,7 @@ pub async fn connect(socket: &Utf8Path) -> io::Result<UnixStream> {
         return UnixStream::connect(socket).await;
     }
     let (Some(folder), Some(name)) = (socket.parent(), socket.file_name()) else {
-        return Err(io::Error::new(io::ErrorKind::InvalidInput, format!("`{socket}` names no socket")));
+        return Err(io::Error::new(io::ErrorKind::InvalidInput, format!("invalid socket path `{socket}`")));
     };
     let flags = OFlags::PATH | OFlags::DIRECTORY | OFlags::CLOEXEC;
     let folder = rustix::fs::open(folder.as_std_path(), flags, Mode::empty())?;

@@ -27,14 +27,14 @@ pub(crate) fn packet(bytes: &[u8]) {
         Input::Tick,
     ] {
         let output = engine.handle(Moment::default(), input);
-        ensure(output.sends.iter().all(|send| send.bytes.len() <= MAX_FRAME_BYTES), "an answer longer than a frame");
+        ensure(output.sends.iter().all(|send| send.bytes.len() <= MAX_FRAME_BYTES), "response exceeds the frame limit");
     }
-    ensure(engine.peers().next().is_none(), "a stranger without the key is a peer");
-    ensure(engine.items().next().is_none(), "a stranger's word is known");
+    ensure(engine.peers().next().is_none(), "unauthenticated sender became a peer");
+    ensure(engine.items().next().is_none(), "item from an unauthenticated sender was accepted");
 }
 
 /// What a packet holds that somebody with the key has sealed: read, written and read again it is the same.
 pub(crate) fn payload(bytes: &[u8]) {
     let Some(written) = e2d_gossip::fuzz::payload(bytes) else { return };
-    ensure(e2d_gossip::fuzz::payload(&written).as_ref() == Some(&written), "it is not the same when read again");
+    ensure(e2d_gossip::fuzz::payload(&written).as_ref() == Some(&written), "payload does not round-trip");
 }

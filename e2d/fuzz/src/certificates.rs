@@ -7,10 +7,10 @@ use rustls_pki_types::CertificateDer;
 /// A certificate in DER: what is read of it can be said, and asked for again.
 pub(crate) fn certificate(bytes: &[u8]) {
     let Ok(found) = Certificate::parse(CertificateDer::from(bytes.to_vec())) else { return };
-    ensure(found.der().as_ref() == bytes, "a certificate is what was read");
+    ensure(found.der().as_ref() == bytes, "parsed certificate differs from the input");
     let _ = format!("{found:?} {} {}", found.subject, found.issuer);
     if let Some(leaf) = Leaf::like("leaf", &found) {
-        ensure(leaf.subject == found.subject, "a leaf is about whom its model is about");
+        ensure(leaf.subject == found.subject, "renewed subject differs from the original");
     }
 }
 
@@ -20,8 +20,5 @@ pub(crate) fn pem(bytes: &[u8]) {
     let Ok(key) = PrivateKey::from_pem(bytes) else { return };
     let written = key.to_pem().unwrap_or_default();
     let again = PrivateKey::from_pem(written.as_bytes());
-    ensure(
-        again.is_ok_and(|again| again.public_key_info() == key.public_key_info()),
-        "a key is written as it was read",
-    );
+    ensure(again.is_ok_and(|again| again.public_key_info() == key.public_key_info()), "key does not round-trip");
 }

@@ -32,8 +32,8 @@ pub(crate) fn said(bytes: &[u8]) {
 
 /// S22: whatever is refused names something, and says what to do.
 fn explained(refused: &config::Refused) {
-    ensure(!refused.problems.is_empty(), "refused without a reason");
+    ensure(!refused.problems.is_empty(), "configuration was rejected without a reason");
     for problem in &refused.problems {
-        ensure(!problem.to_string().is_empty() && !problem.hint().is_empty(), "a problem without words");
+        ensure(!problem.to_string().is_empty() && !problem.hint().is_empty(), "problem has no message or hint");
     }
 }

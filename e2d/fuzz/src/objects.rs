@@ -15,32 +15,32 @@ const MAX_DATABASE_BYTES: usize = 256 * 1024;
 pub(crate) fn manifest(bytes: &[u8]) {
     let Ok(archive) = Manifest::decode(bytes) else { return };
     let again = Manifest::decode(&archive.manifest.encode());
-    ensure(again.is_ok_and(|again| again.manifest == archive.manifest), "it is not the same when read again");
+    ensure(again.is_ok_and(|again| again.manifest == archive.manifest), "manifest does not round-trip");
 }
 
 /// The lineage object.
 pub(crate) fn lineage(bytes: &[u8]) {
     let Ok((lineage, owner)) = Lineage::decode(bytes) else { return };
     let again = Lineage::decode(&lineage.encode(&owner));
-    ensure(again == Ok((lineage, owner)), "it is not the same when read again");
+    ensure(again == Ok((lineage, owner)), "lineage object does not round-trip");
 }
 
 /// A node's word about itself.
 pub(crate) fn word(bytes: &[u8]) {
     let Ok(word) = Word::decode(bytes) else { return };
-    ensure(Word::decode(&word.encode()) == Ok(word), "it is not the same when read again");
+    ensure(Word::decode(&word.encode()) == Ok(word), "node state does not round-trip");
 }
 
 /// The three files of a node.
 pub(crate) fn memory(bytes: &[u8]) {
     if let Ok(identity) = memory::decode::<Identity>(bytes) {
-        ensure(memory::decode(&memory::encode(&identity)) == Ok(identity), "another identity when read again");
+        ensure(memory::decode(&memory::encode(&identity)) == Ok(identity), "identity does not round-trip");
     }
     if let Ok(state) = memory::decode::<State>(bytes) {
-        ensure(memory::decode(&memory::encode(&state)) == Ok(state), "another state when read again");
+        ensure(memory::decode(&memory::encode(&state)) == Ok(state), "state does not round-trip");
     }
     if let Ok(recall) = memory::decode::<Recall>(bytes) {
-        ensure(memory::decode(&memory::encode(&recall)) == Ok(recall), "another memory when read again");
+        ensure(memory::decode(&memory::encode(&recall)) == Ok(recall), "recall file does not round-trip");
     }
 }
 

@@ -51,8 +51,8 @@ fn freeze_for_a_day() {
         }
     }
     println!(
-        "24 h at 10% loss with {freezes} freezes of 5 s: held dead while alive {deaths} times, for {longest:.2?} at most; \
-         {suspicions} suspicions were refuted"
+        "24 h at 10% loss with {freezes} freezes of 5 s: {deaths} false deaths, longest {longest:.2?}; \
+         {suspicions} suspicions refuted"
     );
 }
 

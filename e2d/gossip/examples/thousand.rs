@@ -36,7 +36,7 @@ fn main() {
         waited += Duration::from_secs(1);
         report(&mut world, nodes, Duration::from_secs(1), "joining");
     }
-    println!("all {nodes} know all {waited:?} after the last start, {:?} of real time", started.elapsed());
+    println!("{nodes} nodes converged {waited:?} after the last start, {:?} of real time", started.elapsed());
     world.loss = loss;
     world.run(Duration::from_secs(30));
     report(&mut world, nodes, Duration::from_secs(30), "settling");
@@ -57,7 +57,7 @@ fn main() {
         world.run(millis(500));
     }
     println!(
-        "a change reaches all: median {:?}, p95 {:?}, worst {:?} (20 changes, {:.0}% loss)",
+        "propagation to all nodes: median {:?}, p95 {:?}, worst {:?} (20 changes, {:.0}% loss)",
         quantile(&samples, 0.5),
         quantile(&samples, 0.95),
         quantile(&samples, 1.0),
@@ -68,7 +68,7 @@ fn main() {
     let deaths: u64 = (0..nodes).map(|n| world.engine(n).counters().false_deaths).sum();
     let suspicions: u64 = (0..nodes).map(|n| world.engine(n).counters().false_suspicions).sum();
     println!("false suspicions {suspicions}, false deaths {deaths}, over all observers");
-    println!("{} happenings in {:?} of real time", world.happenings, started.elapsed());
+    println!("{} events in {:?} of real time", world.happenings, started.elapsed());
 }
 
 /// Whether everybody has everybody alive, and everybody's word.

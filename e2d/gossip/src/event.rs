@@ -161,19 +161,19 @@ pub enum Event {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The body is longer than [`crate::MAX_ITEM_BYTES`].
-    #[error("a body of {bytes} bytes is longer than 65536")]
+    #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong {
         /// Its length.
         bytes: usize,
     },
     /// [`crate::MAX_TOPICS`] topics are in use.
-    #[error("topic {topic} would be the ninth")]
+    #[error("cannot add topic {topic}: the limit is 8 topics")]
     TooManyTopics {
         /// The one too many.
         topic: u8,
     },
     /// The new keyring cannot seal: the old one stays.
-    #[error("the keys cannot be used")]
+    #[error("invalid gossip keys")]
     Keys,
     /// The engine has left.
     #[error("this node has left gossip")]

@@ -26,13 +26,13 @@ const PUBLIC_SECRET: &[u8; MIN_SECRET_BYTES] = b"e2d runs without a key: insecur
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
     /// A short secret could be guessed.
-    #[error("the gossip secret has {len} bytes, at least 32 are needed")]
+    #[error("gossip secret has {len} bytes, expected at least 32")]
     TooShort {
         /// Bytes given.
         len: usize,
     },
     /// The cryptographic library refused.
-    #[error("the gossip key could not be derived")]
+    #[error("cannot derive the gossip key")]
     Derivation,
 }
 

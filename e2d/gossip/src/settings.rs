@@ -29,13 +29,13 @@ pub struct Settings {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SettingsError {
     /// 0 means "no process" on the wire.
-    #[error("boot id 0 is reserved")]
+    #[error("boot ID 0 is reserved")]
     ZeroBoot,
     /// Nobody could answer us.
-    #[error("{0} cannot be advertised: peers need a concrete address and port")]
+    #[error("cannot advertise {0}: peers need a specific address and port")]
     Address(SocketAddr),
     /// See the source.
-    #[error("no packet could be sealed")]
+    #[error("cannot initialize gossip encryption")]
     Key(#[from] KeyError),
 }
 

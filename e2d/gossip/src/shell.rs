@@ -54,10 +54,10 @@ pub struct ShellSettings {
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// See the source.
-    #[error("gossip cannot be started with these settings")]
+    #[error("invalid gossip settings")]
     Settings(#[from] SettingsError),
     /// The address is in use, not ours, or not allowed.
-    #[error("gossip cannot listen on {addr}")]
+    #[error("cannot listen for gossip on {addr}")]
     Listen {
         /// The address that was tried.
         addr: SocketAddr,
@@ -65,7 +65,7 @@ pub enum StartError {
         source: io::Error,
     },
     /// No random numbers from the operating system.
-    #[error("the operating system gives no random numbers")]
+    #[error("random number generator failed")]
     Random,
 }
 
@@ -73,7 +73,7 @@ pub enum StartError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PublishError {
     /// The body is longer than [`MAX_ITEM_BYTES`].
-    #[error("a body of {bytes} bytes is longer than 65536")]
+    #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong {
         /// Its length.
         bytes: usize,
@@ -87,19 +87,19 @@ pub enum PublishError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum AskError {
     /// The body is longer than [`MAX_ITEM_BYTES`]: it was not asked.
-    #[error("a body of {bytes} bytes is longer than 65536")]
+    #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong {
         /// Its length.
         bytes: usize,
     },
     /// Nobody answered in time.
-    #[error("no answer from {addr} in time")]
+    #[error("gossip request to {addr} timed out")]
     Silent {
         /// Who was asked.
         addr: SocketAddr,
     },
     /// Too many questions are open: it was not asked.
-    #[error("too many questions are open")]
+    #[error("too many pending gossip requests")]
     Busy,
     /// Gossip has left or was stopped.
     #[error("gossip has stopped")]
@@ -153,7 +153,7 @@ impl Gossip {
             run.until_stopped(commands_in, frames).await;
         });
         tasks.close();
-        tracing::info!(node = %me.node, boot = %me.boot, addr = %me.addr, "gossip listens");
+        tracing::info!(node = %me.node, boot = %me.boot, addr = %me.addr, "listening for gossip");
         Ok((Self { me, commands, view, tasks }, incoming))
     }
 

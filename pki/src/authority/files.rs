@@ -26,9 +26,7 @@ pub enum LoadError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// It must count as known to everybody: see [`Exposure`].
-    #[error(
-        "{path} has mode {mode:04o}: everybody on this machine could issue certificates with it; replace it, or chmod 0600"
-    )]
+    #[error("CA key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
     Exposed {
         /// The key's file.
         path: Utf8PathBuf,
@@ -36,7 +34,7 @@ pub enum LoadError {
         mode: u32,
     },
     /// What the files hold.
-    #[error("{certificate} and {key} are no authority")]
+    #[error("cannot load a CA from {certificate} and {key}")]
     Authority {
         /// The certificate's file.
         certificate: Utf8PathBuf,
@@ -72,10 +70,10 @@ pub enum Saved {
 #[derive(Debug, thiserror::Error)]
 pub enum SaveError {
     /// An authority is there. It is as it was.
-    #[error("{0} exists: an authority is never written over unasked")]
+    #[error("{0} already exists; refusing to overwrite a CA")]
     Exists(Utf8PathBuf),
     /// There is a certificate, but not its key, which may lie elsewhere. It is as it was.
-    #[error("{certificate} exists but {key} does not: its key may be kept elsewhere, so nothing was written")]
+    #[error("{certificate} exists but {key} does not; nothing was written because the CA key may be stored elsewhere")]
     KeyElsewhere {
         /// The certificate's file.
         certificate: Utf8PathBuf,
@@ -83,7 +81,7 @@ pub enum SaveError {
         key: Utf8PathBuf,
     },
     /// The key that is there. It is as it was.
-    #[error("{path} exists and cannot be used")]
+    #[error("cannot use existing key {path}")]
     ExistingKey {
         /// The key's file.
         path: Utf8PathBuf,
@@ -94,7 +92,7 @@ pub enum SaveError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// It could not be made. Nothing was written.
-    #[error("cannot make an authority")]
+    #[error("cannot create the CA")]
     Authority(#[from] AuthorityError),
     /// A file could not be written. A key may be there without its certificate: do it again.
     #[error("cannot write {path}")]

@@ -57,7 +57,7 @@ pub enum SecretsError {
     #[error(transparent)]
     Vault(#[from] VaultError),
     /// A key is there, or was to be made, and cannot be used.
-    #[error("the secret {name} cannot be used")]
+    #[error("secret {name} is not a usable key")]
     Key {
         /// Which.
         name: String,
@@ -65,7 +65,7 @@ pub enum SecretsError {
         source: KeyError,
     },
     /// An authority's certificate could not be made.
-    #[error("cannot make the certificate {name}")]
+    #[error("cannot create certificate {name}")]
     Authority {
         /// Which.
         name: String,
@@ -73,13 +73,13 @@ pub enum SecretsError {
         source: AuthorityError,
     },
     /// It was there once: what belongs to it still is. Another one in its place would be of no use, and would hide the loss.
-    #[error("the secret {0} is lost: what belongs to it is still there")]
+    #[error("secret {0} is missing, but related secrets exist")]
     Lost(String),
     /// Another one is there, and was not to be replaced.
-    #[error("the secret {0} is another one there")]
+    #[error("secret {0} already exists with different content")]
     Differs(String),
     /// Two secrets are of two generations: one of them was brought back, or put there, alone.
-    #[error("the secret {key} does not belong to {certificate}: they are of two authorities")]
+    #[error("secret {key} does not match {certificate}: they belong to different CAs")]
     Strangers {
         /// The private key.
         key: String,
@@ -87,10 +87,10 @@ pub enum SecretsError {
         certificate: String,
     },
     /// There is none to copy.
-    #[error("there is no secret {0}")]
+    #[error("secret {0} does not exist")]
     Missing(String),
     /// What another machine has just kept is gone.
-    #[error("the secret {0} was there and is gone: somebody deletes what is being made")]
+    #[error("secret {0} was deleted by another process while secrets were being created")]
     Gone(String),
 }
 

@@ -54,8 +54,8 @@ fn in_file(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<Str
         Content::Unknown { .. } | Content::PrivateKey { .. } => vec![],
     };
     said.extend(file.exposure.map(|reach| match reach {
-        Exposure::World => "everybody can reach the key".into(),
-        Exposure::Owner | Exposure::Group => "its group can reach the key".into(),
+        Exposure::World => "private key is world-accessible".into(),
+        Exposure::Owner | Exposure::Group => "private key is group-accessible".into(),
     }));
     said
 }
@@ -80,18 +80,18 @@ fn stranger(authorities: &[CertificateReport]) -> Option<String> {
         .iter()
         .map(|one| if let PrivateKeyFile::Another(path) = &one.private_key { Some(path) } else { None })
         .collect();
-    keys?.first().map(|path| format!("{path} is not its key"))
+    keys?.first().map(|path| format!("private key {path} does not match"))
 }
 
 fn in_leaf(leaf: &CertificateReport, hosts: &BTreeSet<Host>) -> Vec<String> {
     let mut said = match &leaf.private_key {
         PrivateKeyFile::Found(_) => vec![],
-        PrivateKeyFile::Another(path) => vec![format!("{path} is not its key")],
-        PrivateKeyFile::Absent => vec!["its private key is not here".into()],
+        PrivateKeyFile::Another(path) => vec![format!("private key {path} does not match")],
+        PrivateKeyFile::Absent => vec!["private key not found".into()],
     };
     let own = &leaf.certificate.hosts;
     if own.iter().any(|host| !Host::loopback().contains(host)) {
-        said.extend(hosts.difference(own).map(|host| format!("it is not good for {host}")));
+        said.extend(hosts.difference(own).map(|host| format!("no SAN for {host}")));
     }
     said
 }

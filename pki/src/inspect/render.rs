@@ -14,7 +14,7 @@ const HEAD: [&str; 13] = [
     "KIND",
     "SUBJECT",
     "ISSUER",
-    "HOSTS",
+    "SANS",
     "USAGES",
     "NOT BEFORE",
     "NOT AFTER",
@@ -39,10 +39,10 @@ pub fn table(inspection: &Inspection, now: Timestamp) -> String {
             }
             Content::PrivateKey { certificates } => {
                 let verdict = match certificates.as_slice() {
-                    [] => "of no certificate here".into(),
+                    [] => "no matching certificate".into(),
                     paths => {
                         format!(
-                            "of {}",
+                            "matches {}",
                             paths.iter().map(|path| base_name(path.as_str())).collect::<Vec<_>>().join(", ")
                         )
                     }
@@ -72,7 +72,7 @@ pub fn json(inspection: &Inspection) -> String {
 fn certificate_row(file: &FileReport, report: &CertificateReport, now: Timestamp) -> [String; 13] {
     let certificate = &report.certificate;
     let list = |values: Vec<String>| if values.is_empty() { "-".into() } else { values.join(",") };
-    let kind = if certificate.is_authority { "authority" } else { "certificate" };
+    let kind = if certificate.is_authority { "CA" } else { "certificate" };
     let mut row = row(file, kind, &verdict(report, now));
     row[2] = certificate.subject.to_string();
     row[3] = certificate.issuer.to_string();
@@ -84,7 +84,7 @@ fn certificate_row(file: &FileReport, report: &CertificateReport, now: Timestamp
     row[9] = certificate.fingerprint_sha256.chars().take(FINGERPRINT_DIGITS).collect();
     row[10] = match &report.private_key {
         PrivateKeyFile::Found(path) => format!("{} in {}", certificate.key, base_name(path.as_str())),
-        PrivateKeyFile::Another(path) => format!("{}, NOT {}", certificate.key, base_name(path.as_str())),
+        PrivateKeyFile::Another(path) => format!("{}, MISMATCH with {}", certificate.key, base_name(path.as_str())),
         PrivateKeyFile::Absent => certificate.key.clone(),
     };
     row.map(|cell| printable(&cell))
@@ -97,7 +97,7 @@ fn row(file: &FileReport, kind: &str, verdict: &str) -> [String; 13] {
     row[11] = match (file.mode, file.exposure) {
         (None, _) => "-".into(),
         (Some(mode), None) => format!("{mode:04o}"),
-        (Some(mode), Some(Exposure::World)) => format!("{mode:04o} EVERYBODY"),
+        (Some(mode), Some(Exposure::World)) => format!("{mode:04o} WORLD"),
         (Some(mode), Some(_)) => format!("{mode:04o} group"),
     };
     row[12] = verdict.into();
@@ -118,15 +118,15 @@ pub(super) fn verdict(report: &CertificateReport, now: Timestamp) -> String {
     let days = |until: Timestamp| until.duration_since(now).as_hours() / 24;
     let left = days(report.certificate.validity.not_after);
     match &report.verdict {
-        Verdict::Authority => format!("authority, {left} days left"),
+        Verdict::Authority => format!("CA, {left} days left"),
         Verdict::Trusted(by) => format!("trusted by {}, {left} days left", base_name(by.as_str())),
-        Verdict::AuthorityAbsent => format!("its authority is not here, {left} days left"),
+        Verdict::AuthorityAbsent => format!("issuing CA not found, {left} days left"),
         Verdict::Expired => format!("EXPIRED {} days ago", -left),
         Verdict::NotYetValid => "NOT YET VALID".into(),
         Verdict::AuthorityNotValid(by) => {
-            format!("REFUSED: the authority in {} is not valid now", base_name(by.as_str()))
+            format!("INVALID: the CA in {} is expired or not yet valid", base_name(by.as_str()))
         }
-        Verdict::Refused(why) => format!("REFUSED: {why}"),
+        Verdict::Refused(why) => format!("INVALID: {why}"),
     }
 }
 

@@ -22,13 +22,13 @@ fn enter(root: &Utf8Path, folder: &Utf8Path, depth: usize, found: &mut Vec<Entry
     let entries = folder.read_dir_utf8().and_then(Iterator::collect::<Result<Vec<_>, _>>);
     let mut entries = match entries {
         Ok(entries) => entries,
-        Err(error) => return found.push(Err((folder.into(), format!("cannot be listed: {error}")))),
+        Err(error) => return found.push(Err((folder.into(), format!("cannot list directory: {error}")))),
     };
     entries.sort_by(|a, b| a.path().cmp(b.path()));
     for entry in entries {
         if found.len() >= FILES {
             if found.len() == FILES {
-                found.push(Err((folder.into(), format!("more than {FILES} files: the rest was left out"))));
+                found.push(Err((folder.into(), format!("more than {FILES} files; skipped the rest"))));
             }
             return;
         }
@@ -38,7 +38,7 @@ fn enter(root: &Utf8Path, folder: &Utf8Path, depth: usize, found: &mut Vec<Entry
             continue;
         }
         match (path.is_dir(), depth) {
-            (true, 0) => found.push(Err((path.into(), "a folder too deep to be looked into".into()))),
+            (true, 0) => found.push(Err((path.into(), "directory is nested too deeply; skipped".into()))),
             (true, _) => enter(root, path, depth - 1, found),
             (false, _) if path.extension().is_some_and(|ending| ENDINGS.contains(&ending)) => {
                 found.push(Ok(path.into()));

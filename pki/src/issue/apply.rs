@@ -15,7 +15,7 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
     /// No key. Nothing was written.
-    #[error("cannot make a key")]
+    #[error("cannot generate a private key")]
     Key(#[from] KeyError),
     /// No certificate. Nothing was written.
     #[error("cannot issue the certificate")]

@@ -69,7 +69,7 @@ fn look(folder: &Utf8Path, leaf: &Leaf, authority: &Certificate) -> Found {
     if pair.interrupted {
         return Found::Interrupted;
     }
-    let damaged = |path: &Utf8Path, why: &dyn std::fmt::Display| Found::Damaged { why: format!("{path} {why}") };
+    let damaged = |path: &Utf8Path, why: &dyn std::fmt::Display| Found::Damaged { why: format!("{path}: {why}") };
     if let Err(error) = pem::private_key(&pair.key.bytes) {
         return damaged(&paths.key, &error);
     }
@@ -78,10 +78,10 @@ fn look(folder: &Utf8Path, leaf: &Leaf, authority: &Certificate) -> Found {
         Err(error) => return damaged(&paths.certificate, &error),
     };
     if !pair::belongs(&pair.certificate.bytes, &pair.key.bytes) {
-        return damaged(&paths.key, &format_args!("does not belong to {}", paths.certificate));
+        return damaged(&paths.key, &format_args!("private key does not match {}", paths.certificate));
     }
     let Some(Ok(certificate)) = chain.into_iter().next().map(Certificate::parse) else {
-        return damaged(&paths.certificate, &"is not an X.509 certificate");
+        return damaged(&paths.certificate, &"invalid X.509 certificate");
     };
     let is_ours = was_issued_by(&certificate, authority);
     Found::Pair(Box::new(FoundPair { certificate, is_ours, exposure: Exposure::of(pair.key.mode) }))
@@ -94,13 +94,13 @@ fn is_irreplaceable(paths: &Paths) -> Option<String> {
     let chain = certificate.as_ref().ok().and_then(|text| pem::certificates(&text.bytes).ok()).unwrap_or_default();
     // Those after the first are its issuers.
     if chain.into_iter().next().is_some_and(|der| Certificate::parse(der).is_ok_and(|one| one.is_authority)) {
-        return Some(format!("{} is an authority's certificate", paths.certificate));
+        return Some(format!("{} is a CA certificate", paths.certificate));
     }
     let key = durable::read(&paths.key).ok()?;
     let why = match (pem::private_key(&key.bytes), certificate) {
         (Err(error), Err(ReadError::Missing(_))) | (Err(error @ PemError::Encrypted), _) => error.to_string(),
         (Ok(_), Err(ReadError::Missing(_))) if Exposure::of(key.mode) == Exposure::World => {
-            "everybody on this machine could reach this key, which has no certificate".into()
+            "private key is world-accessible and has no certificate".into()
         }
         (Ok(_), Err(ReadError::Missing(_))) => PrivateKey::from_pem(&key.bytes).err()?.to_string(),
         _ => return None,

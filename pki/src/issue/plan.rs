@@ -106,7 +106,7 @@ pub fn plan(wanted: &[Leaf], found: &BTreeMap<String, Found>, authority: &Certif
 fn consider(leaf: &Leaf, found: Option<&Found>, authority: &Certificate, now: Timestamp) -> (Verdict, Option<Action>) {
     let new = new_validity(leaf, authority, now);
     let reason = match found {
-        None => return (Verdict::Unknown("it was not looked at".into()), None),
+        None => return (Verdict::Unknown("certificate was not checked".into()), None),
         Some(Found::Hidden { why }) => return (Verdict::Unknown(why.clone()), None),
         Some(Found::Interrupted) => return (Verdict::Finish, Some(Action::Finish { stem: leaf.stem.clone() })),
         Some(Found::Missing { file }) => Reason::Missing(file.clone()),
@@ -176,15 +176,15 @@ impl fmt::Display for Reason {
         match self {
             Self::Missing(file) => write!(f, "{file} is missing"),
             Self::Damaged(why) => f.write_str(why),
-            Self::OtherIssuer(issuer) => write!(f, "it was not issued by this authority but by {issuer}"),
-            Self::Differs(Difference::Version) => f.write_str("it is not X.509 version 3"),
-            Self::Differs(Difference::Subject) => f.write_str("its subject is another"),
-            Self::Differs(Difference::Usage) => f.write_str("its usages are others"),
-            Self::Differs(Difference::Hosts) => f.write_str("its hosts are others"),
-            Self::Exposed => f.write_str("everybody on this machine could reach its key"),
-            Self::NotYetValid(from) => write!(f, "it is not valid before {from}"),
-            Self::Expired(at) => write!(f, "it expired at {at}"),
-            Self::Due(at) => write!(f, "it expires at {at}"),
+            Self::OtherIssuer(issuer) => write!(f, "signed by a different CA, {issuer}"),
+            Self::Differs(Difference::Version) => f.write_str("not X.509 version 3"),
+            Self::Differs(Difference::Subject) => f.write_str("subject changed"),
+            Self::Differs(Difference::Usage) => f.write_str("key usages changed"),
+            Self::Differs(Difference::Hosts) => f.write_str("SANs changed"),
+            Self::Exposed => f.write_str("private key was world-accessible"),
+            Self::NotYetValid(from) => write!(f, "not valid before {from}"),
+            Self::Expired(at) => write!(f, "expired at {at}"),
+            Self::Due(at) => write!(f, "expires at {at}"),
         }
     }
 }
@@ -192,13 +192,13 @@ impl fmt::Display for Reason {
 impl fmt::Display for Verdict {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Good { due } => write!(f, "good until it is renewed from {due} on"),
-            Self::AuthorityEnds(at) => write!(f, "good until {at}, and no longer: its authority ends then"),
-            Self::Issue(reason) => write!(f, "issued, because {reason}"),
-            Self::Finish => f.write_str("its replacement was interrupted and is finished"),
-            Self::Unknown(why) => write!(f, "left alone: {why}"),
+            Self::Good { due } => write!(f, "valid, renewal due at {due}"),
+            Self::AuthorityEnds(at) => write!(f, "valid until {at}; cannot be extended because the CA expires then"),
+            Self::Issue(reason) => write!(f, "issued ({reason})"),
+            Self::Finish => f.write_str("completed an interrupted renewal"),
+            Self::Unknown(why) => write!(f, "skipped: {why}"),
             Self::AuthorityInvalid(validity) => {
-                write!(f, "not issued: the authority is valid from {} to {}", validity.not_before, validity.not_after)
+                write!(f, "not issued: the CA is only valid from {} to {}", validity.not_before, validity.not_after)
             }
         }
     }
@@ -208,9 +208,9 @@ impl fmt::Display for Action {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Issue { leaf, validity, because } => {
-                write!(f, "issue {} until {}, because {because}", leaf.stem, validity.not_after)
+                write!(f, "issue {}, valid until {} ({because})", leaf.stem, validity.not_after)
             }
-            Self::Finish { stem } => write!(f, "finish the interrupted replacement of {stem}"),
+            Self::Finish { stem } => write!(f, "complete the interrupted renewal of {stem}"),
         }
     }
 }

@@ -28,9 +28,9 @@ struct Answer {
 impl fmt::Display for Answer {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (self.code.as_str(), self.message.as_str()) {
-            ("", _) => write!(f, "the server answered with status {}", self.status),
-            (code, "") => write!(f, "the server answered {code} (status {})", self.status),
-            (code, message) => write!(f, "the server answered {code} (status {}): {message}", self.status),
+            ("", _) => write!(f, "S3 returned HTTP {}", self.status),
+            (code, "") => write!(f, "S3 returned {code} (HTTP {})", self.status),
+            (code, message) => write!(f, "S3 returned {code} (HTTP {}): {message}", self.status),
         }
     }
 }

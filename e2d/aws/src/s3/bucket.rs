@@ -14,10 +14,10 @@ pub struct Bucket {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidBucket {
     /// The name breaks S3's rules.
-    #[error("the name of a bucket has 3 to 63 lower-case letters, digits, dots and hyphens")]
+    #[error("bucket name must be 3 to 63 lowercase letters, digits, dots and hyphens")]
     Name,
     /// The place in the bucket cannot be a folder's.
-    #[error("what follows the bucket is a folder: names between single slashes, 400 bytes at most")]
+    #[error("prefix must be at most 400 bytes of valid path components separated by single slashes")]
     Prefix,
     /// The name is that of a directory bucket, or of an access point for one.
     #[error("directory buckets (S3 Express One Zone) do not list keys in order; use a general purpose bucket")]

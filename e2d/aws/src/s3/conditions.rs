@@ -34,11 +34,11 @@ pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
     let _ = store.delete_at_once(&key).await;
     if kept {
         replaced?;
-        tracing::info!(store = store.url(""), "the server keeps the conditions of writes");
+        tracing::info!(store = store.url(""), "S3 server supports conditional writes");
         return Ok(());
     }
-    let why = "the server ignores the conditions of writes (If-None-Match, If-Match), without which two clusters can be made \
-               of one: use a server that keeps them";
+    let why = "the S3 server ignores conditional writes (If-None-Match, If-Match), which e2d needs to prevent \
+     split brain; use a server that supports them";
     Err(StoreError::Malformed { object: store.url(""), source: why.into() })
 }
 

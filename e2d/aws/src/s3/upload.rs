@@ -77,7 +77,7 @@ pub(super) async fn create(store: &S3Store, key: &str, mark: &str) -> Result<Str
     };
     let object = store.url(key);
     let id = store.send(create).await.map_err(|error| to_read(PUT, object.clone(), error))?.upload_id;
-    id.ok_or_else(|| StoreError::Malformed { object, source: "the server began an upload without an id".into() })
+    id.ok_or_else(|| StoreError::Malformed { object, source: "CreateMultipartUpload response has no upload ID".into() })
 }
 
 /// Bytes for one part: fewer only at the end.
@@ -139,7 +139,11 @@ impl Target {
         let aborted = tokio::time::timeout(ABORT_WITHIN, retry(is_transient, || abort.clone().send())).await;
         if !matches!(aborted, Ok(Ok(_))) {
             let needs = "s3:AbortMultipartUpload";
-            tracing::warn!(object = self.object, needs, "the parts of a broken upload are left in the bucket");
+            tracing::warn!(
+                object = self.object,
+                needs,
+                "failed to abort multipart upload; its parts remain in the bucket"
+            );
         }
     }
 }
@@ -210,7 +214,7 @@ impl Upload {
                 Ok(Some(_)) => return Err(StoreError::Conflict { object: self.target.object.clone() }),
                 Ok(None) | Err(_) if tries == ATTEMPTS => return Err(error),
                 Ok(None) | Err(_) => {
-                    tracing::debug!(%error, tries, "an upload is completed again");
+                    tracing::debug!(%error, tries, "retrying CompleteMultipartUpload");
                     tokio::time::sleep(Duration::from_secs(tries.into())).await;
                     tries += 1;
                 }

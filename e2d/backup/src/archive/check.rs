@@ -141,13 +141,13 @@ pub struct Found {
 #[derive(Debug, thiserror::Error)]
 pub enum CheckError {
     /// It could not be brought back, for a reason that says nothing about it.
-    #[error("the archive cannot be checked")]
+    #[error("cannot verify the snapshot")]
     Fetch(#[source] FetchError),
     /// The unnamed file could not be read back. This says nothing about the archive.
-    #[error("the archive's database cannot be read from the local disk")]
+    #[error("cannot read the downloaded snapshot from local disk")]
     Scratch(#[source] DatabaseError),
     /// It was checked, but that could not be recorded.
-    #[error("the check of {archive} cannot be recorded")]
+    #[error("cannot save the verification result for {archive}")]
     Record {
         /// Which archive.
         archive: ArchiveName,
@@ -244,7 +244,7 @@ pub async fn record_drill(
 fn examine(mut unnamed: Unnamed, claimed: Revision) -> Result<Outcome, DatabaseError> {
     match Database::open(unnamed.file()).and_then(|mut database| database.facts()) {
         Ok(facts) if facts.revision < claimed => {
-            let reason = format!("the database is at revision {}, the manifest claims {claimed}", facts.revision);
+            let reason = format!("revision mismatch: database has {}, manifest has {claimed}", facts.revision);
             Ok(Outcome::Damaged { reason })
         }
         Ok(facts) => Ok(Outcome::Sound(facts.into())),

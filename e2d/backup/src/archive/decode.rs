@@ -18,19 +18,19 @@ const CHUNK_BYTES: usize = 128 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum DecodeError {
     /// The stored bytes cannot be read. This says nothing about the archive.
-    #[error("the stored bytes cannot be read")]
+    #[error("cannot read snapshot data")]
     Stored(#[source] io::Error),
     /// The database cannot be written. This says nothing about the archive.
-    #[error("the database cannot be written")]
+    #[error("cannot write the database")]
     Plain(#[source] io::Error),
     /// This version cannot decrypt, or was given no key. This says nothing about the archive.
-    #[error("the archive is encrypted with {scheme}, which cannot be undone here")]
+    #[error("cannot decrypt the snapshot (encrypted with {scheme})")]
     Encrypted {
         /// The manifest's scheme.
         scheme: String,
     },
     /// Fewer or more bytes are stored than the manifest says.
-    #[error("{}{found_bytes} bytes are stored, the manifest says {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
+    #[error("snapshot size mismatch: found {}{found_bytes} bytes, expected {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
     StoredSize {
         /// The manifest's.
         expected_bytes: u64,
@@ -38,7 +38,7 @@ pub enum DecodeError {
         found_bytes: u64,
     },
     /// The stored bytes are not those that were written.
-    #[error("the stored bytes have the digest {found}, the manifest says {expected}")]
+    #[error("snapshot checksum mismatch: found {found}, expected {expected}")]
     StoredDigest {
         /// The manifest's.
         expected: Digest,
@@ -46,13 +46,13 @@ pub enum DecodeError {
         found: Digest,
     },
     /// The stored bytes are those that were written, but not one zstd frame, or not sealed with the archive's key.
-    #[error("the stored bytes cannot be decompressed")]
+    #[error("cannot decompress snapshot data")]
     Compression(#[source] io::Error),
     /// There is more behind the frame.
-    #[error("bytes follow the end of the compressed database")]
+    #[error("unexpected data after the compressed database")]
     Trailing,
     /// The database is smaller than the manifest says, or goes on where it should end.
-    #[error("the database has {}{found_bytes} bytes, the manifest says {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
+    #[error("database size mismatch: found {}{found_bytes} bytes, expected {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
     PlainSize {
         /// The manifest's.
         expected_bytes: u64,
@@ -60,7 +60,7 @@ pub enum DecodeError {
         found_bytes: u64,
     },
     /// The database is not the one that was archived.
-    #[error("the database has the digest {found}, the manifest says {expected}")]
+    #[error("database checksum mismatch: found {found}, expected {expected}")]
     PlainDigest {
         /// The manifest's.
         expected: Digest,

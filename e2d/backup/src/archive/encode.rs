@@ -41,17 +41,17 @@ pub struct Encoded {
 #[derive(Debug, thiserror::Error)]
 pub enum EncodeError {
     /// The snapshot broke off.
-    #[error("the snapshot cannot be read")]
+    #[error("cannot read the snapshot stream")]
     Source(#[source] io::Error),
     /// The compressed bytes cannot be written.
-    #[error("the compressed snapshot cannot be written")]
+    #[error("cannot write the compressed snapshot")]
     Sink(#[source] io::Error),
     /// The bytes are not a bolt database.
     #[error("the snapshot is not an etcd database")]
     NotADatabase,
     /// The size does not fit the form.
-    #[error("the snapshot has {size_bytes} bytes, which is not a multiple of {PAGE_MULTIPLE} for the database{}", match form {
-        SnapshotForm::WithDigest => " and 32 for its digest",
+    #[error("invalid snapshot size of {size_bytes} bytes: expected a multiple of {PAGE_MULTIPLE}{}", match form {
+        SnapshotForm::WithDigest => " plus a 32-byte checksum",
         SnapshotForm::Bare => "",
     })]
     Size {
@@ -61,7 +61,7 @@ pub enum EncodeError {
         form: SnapshotForm,
     },
     /// The digest at the end is not that of the bytes before it.
-    #[error("the snapshot was damaged on its way: its digest is {found}, and it ends with {expected}")]
+    #[error("snapshot was corrupted in transit: checksum is {found}, expected {expected}")]
     Digest {
         /// What the snapshot ends with.
         expected: Digest,
@@ -69,7 +69,7 @@ pub enum EncodeError {
         found: Digest,
     },
     /// The settings are outside what readers accept.
-    #[error("the compression cannot be used: {0}")]
+    #[error("invalid compression settings: {0}")]
     Compression(&'static str),
 }
 

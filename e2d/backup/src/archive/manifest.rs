@@ -195,16 +195,16 @@ pub struct Manifest {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ManifestError {
     /// Larger than [`MAX_MANIFEST_BYTES`].
-    #[error("the manifest has {0} bytes, more than {MAX_MANIFEST_BYTES}")]
+    #[error("manifest is too large: {0} bytes, limit is {MAX_MANIFEST_BYTES}")]
     TooLarge(usize),
     /// Not JSON, or not this JSON.
-    #[error("the manifest cannot be read: {0}")]
+    #[error("cannot parse manifest: {0}")]
     Malformed(String),
     /// Written by a newer e2d. It may be a good archive.
-    #[error("the manifest has format {0}; this e2d reads format {FORMAT}: upgrade it")]
+    #[error("unsupported manifest format {0} (this version reads format {FORMAT}); upgrade e2d")]
     UnknownFormat(u32),
     /// Its parts contradict one another, or a rule of the format.
-    #[error("the manifest contradicts itself: {0}")]
+    #[error("invalid manifest: {0}")]
     Inconsistent(&'static str),
 }
 
@@ -256,18 +256,18 @@ impl Manifest {
     /// Whether it keeps the rules of the format, and if not, which one it breaks.
     pub(super) fn validate(&self) -> Result<(), &'static str> {
         let ensure = |holds: bool, rule| if holds { Ok(()) } else { Err(rule) };
-        ensure(self.revision.0 >= 1, "revisions begin with 1")?;
-        ensure(self.epoch.0 >= 1 || self.cluster_id.0 == 0, "no cluster is of epoch 0")?;
+        ensure(self.revision.0 >= 1, "revision must be at least 1")?;
+        ensure(self.epoch.0 >= 1 || self.cluster_id.0 == 0, "epoch 0 cannot have a cluster ID")?;
         let printable = |text: &str| text.len() <= 64 && text.bytes().all(|byte| byte.is_ascii_graphic());
-        ensure(printable(&self.etcd_version), "not a version of etcd")?;
+        ensure(printable(&self.etcd_version), "invalid etcd version")?;
         ensure(
             self.plain.size_bytes > 0 && self.plain.size_bytes.is_multiple_of(MIN_PAGE_BYTES),
-            "a database consists of whole pages",
+            "database size must be a positive multiple of the page size",
         )?;
-        ensure(self.stored.size_bytes > 0, "nothing is stored")?;
+        ensure(self.stored.size_bytes > 0, "stored size is zero")?;
         ensure(
             self.encryption.as_ref().is_none_or(|encryption| printable(&encryption.scheme)),
-            "not a scheme of encryption",
+            "invalid encryption scheme",
         )?;
         self.compression.validate()
     }
@@ -277,10 +277,12 @@ impl Compression {
     /// Whether it is one that readers accept, and if not, why.
     pub(super) fn validate(self) -> Result<(), &'static str> {
         if !(1..=MAX_LEVEL).contains(&self.level) {
-            return Err("compression levels go from 1 to 19");
+            return Err("compression level must be between 1 and 19");
         }
         match self.window_log {
-            Some(log) if !(MIN_WINDOW_LOG..=MAX_WINDOW_LOG).contains(&log) => Err("windows go from 2^20 to 2^25 bytes"),
+            Some(log) if !(MIN_WINDOW_LOG..=MAX_WINDOW_LOG).contains(&log) => {
+                Err("compression window must be between 2^20 and 2^25 bytes")
+            }
             _ => Ok(()),
         }
     }

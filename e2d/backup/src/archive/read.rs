@@ -28,7 +28,7 @@ const SPARE_BYTES: u64 = 1024 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum FetchError {
     /// The store could not be asked. This says nothing about the archive.
-    #[error("{archive} cannot be read")]
+    #[error("cannot download snapshot {archive}")]
     Store {
         /// Which archive.
         archive: super::ArchiveName,
@@ -36,7 +36,7 @@ pub enum FetchError {
         source: StoreError,
     },
     /// The download broke again and again. This says nothing about the archive.
-    #[error("the download of {archive} broke after {read_bytes} bytes, {BREAKS} times in a row")]
+    #[error("download of snapshot {archive} was interrupted {BREAKS} times in a row after {read_bytes} bytes")]
     Broken {
         /// Which archive.
         archive: super::ArchiveName,
@@ -49,13 +49,13 @@ pub enum FetchError {
     #[error(transparent)]
     Key(KeyError),
     /// There is a manifest, but no data.
-    #[error("{archive} has a manifest, but no data")]
+    #[error("snapshot {archive} has a manifest but no data object")]
     NoData {
         /// Which archive.
         archive: super::ArchiveName,
     },
     /// The data is not what the manifest says, or cannot be decoded here: see [`DecodeError::is_damage`].
-    #[error("{archive} cannot be decoded")]
+    #[error("cannot decode snapshot {archive}")]
     Decode {
         /// Which archive.
         archive: super::ArchiveName,
@@ -63,7 +63,7 @@ pub enum FetchError {
         source: DecodeError,
     },
     /// The disk has no room for the database. This says nothing about the archive.
-    #[error("{path} needs {needed_bytes} bytes, and its file system has {available_bytes}")]
+    #[error("not enough disk space for {path}: need {needed_bytes} bytes, {available_bytes} available")]
     NoSpace {
         /// The file, or the folder for an unnamed one.
         path: Utf8PathBuf,
@@ -73,7 +73,7 @@ pub enum FetchError {
         available_bytes: u64,
     },
     /// The file cannot be made. This says nothing about the archive.
-    #[error("{path} cannot be written")]
+    #[error("cannot write {path}")]
     File {
         /// The file, or the folder for an unnamed one.
         path: Utf8PathBuf,
@@ -301,7 +301,7 @@ async fn download(
                 Failed::Broken(source) => FetchError::Broken { archive: name, read_bytes, source },
             });
         }
-        tracing::debug!(archive = %name, read_bytes, error = ?broken, "a download broke and goes on");
+        tracing::debug!(archive = %name, read_bytes, error = ?broken, "resuming interrupted snapshot download");
         tokio::time::sleep(Duration::from_secs(breaks.into())).await;
     }
 }

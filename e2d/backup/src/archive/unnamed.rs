@@ -60,7 +60,7 @@ impl Unnamed {
 
     fn hidden(folder: OwnedFd) -> io::Result<Self> {
         let mut random = [0; 16];
-        aws_lc_rs::rand::fill(&mut random).map_err(|_| io::Error::other("no random numbers"))?;
+        aws_lc_rs::rand::fill(&mut random).map_err(|_| io::Error::other("random number generator failed"))?;
         let name = format!("{HIDDEN}{:032x}", u128::from_ne_bytes(random));
         let flags = FILE | OFlags::CREATE | OFlags::EXCL | OFlags::NOFOLLOW;
         let file = rustix::fs::openat(&folder, &*name, flags, FILE_MODE)?;

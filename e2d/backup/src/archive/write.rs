@@ -47,19 +47,19 @@ pub struct Statement {
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
     /// The statement cannot be a manifest. Nothing was written.
-    #[error("the archive cannot be described: {0}")]
+    #[error("invalid snapshot metadata: {0}")]
     Statement(&'static str),
     /// The snapshot is not what it should be, or broke off. Nothing was written.
-    #[error("the snapshot cannot be archived")]
+    #[error("cannot encode the snapshot")]
     Snapshot(#[from] EncodeError),
     /// There is no key to encrypt it with.
-    #[error("the archive cannot be encrypted")]
+    #[error("cannot encrypt the snapshot")]
     Key(#[source] KeyError),
     /// The store did not take the data.
-    #[error("the archive's data cannot be stored")]
+    #[error("cannot upload snapshot data")]
     Data(#[source] StoreError),
     /// The store took the data, but not the manifest.
-    #[error("the archive's manifest cannot be stored")]
+    #[error("cannot upload the snapshot manifest")]
     Manifest(#[source] StoreError),
 }
 

@@ -50,20 +50,20 @@ impl Page {
     pub(super) fn read<R: Read + Seek>(file: &mut R, meta: &Meta, id: u64) -> Result<Self, BoltError> {
         let wrong = |what| BoltError::Page { page: id, what };
         if id < 2 || id >= meta.pages {
-            return Err(wrong("outside the file"));
+            return Err(wrong("page is out of bounds"));
         }
         let one = u64::from(meta.page_size_bytes);
         let start = id * one;
         let mut head = vec![0; one as usize];
         file.seek(SeekFrom::Start(start))?;
         file.read_exact(&mut head)?;
-        let (own_id, kind, count, overflow) = header(&head).ok_or_else(|| wrong("neither branch nor leaf"))?;
+        let (own_id, kind, count, overflow) = header(&head).ok_or_else(|| wrong("invalid page type"))?;
         if own_id != id {
-            return Err(wrong("bears another page's number"));
+            return Err(wrong("page ID mismatch"));
         }
         let length = overflow + 1;
         if id + length > meta.pages {
-            return Err(wrong("reaches beyond the file"));
+            return Err(wrong("overflow pages extend past the end of the file"));
         }
         let size_bytes = length * one;
         if overflow > 0 {
@@ -75,16 +75,16 @@ impl Page {
 
     /// Takes a page that lies inside another one.
     pub(super) fn inline(bytes: &[u8]) -> Result<Self, BoltError> {
-        let (_, kind, count, _) = header(bytes).ok_or(BoltError::Page { page: 0, what: "neither branch nor leaf" })?;
+        let (_, kind, count, _) = header(bytes).ok_or(BoltError::Page { page: 0, what: "invalid page type" })?;
         Self { id: 0, kind, count, length: 0, start: 0, size_bytes: bytes.len() as u64, head: bytes.to_vec() }.checked()
     }
 
     fn checked(self) -> Result<Self, BoltError> {
         if self.elements_end() > self.head.len() as u64 {
-            return Err(self.wrong("more elements than fit"));
+            return Err(self.wrong("element count exceeds the page size"));
         }
         if self.kind == Kind::Branch && self.count == 0 {
-            return Err(self.wrong("a branch without children"));
+            return Err(self.wrong("branch page has no children"));
         }
         Ok(self)
     }
@@ -100,13 +100,13 @@ impl Page {
     fn element(&self, index: usize) -> Result<(u64, &[u8; ELEMENT_BYTES as usize]), BoltError> {
         let at = HEADER_BYTES + ELEMENT_BYTES * index as u64;
         let bytes = self.head.get(at as usize..).and_then(<[u8]>::first_chunk);
-        bytes.map(|bytes| (at, bytes)).ok_or_else(|| self.wrong("no such element"))
+        bytes.map(|bytes| (at, bytes)).ok_or_else(|| self.wrong("element index is out of bounds"))
     }
 
     fn key(&self, start: u64, size_bytes: u64) -> Result<Range<u64>, BoltError> {
         let end = start + size_bytes;
         if size_bytes == 0 || size_bytes > MAX_KEY_BYTES || start < self.elements_end() || end > self.size_bytes {
-            return Err(self.wrong("a key outside its page"));
+            return Err(self.wrong("key is out of bounds"));
         }
         Ok(start..end)
     }
@@ -117,7 +117,7 @@ impl Page {
         let key = self.key(at + position, key_size)?;
         let value = key.end..key.end + value_size;
         if value.end > self.size_bytes || flags > 1 {
-            return Err(self.wrong("a value outside its page"));
+            return Err(self.wrong("value is out of bounds"));
         }
         Ok(Leaf { is_bucket: flags == 1, key, value })
     }
@@ -159,7 +159,7 @@ impl Page {
         let size_bytes = range.end - range.start;
         file.seek(SeekFrom::Start(self.start + range.start))?;
         let read = file.by_ref().take(size_bytes).read_to_end(out)?;
-        if read as u64 == size_bytes { Ok(()) } else { Err(self.wrong("cut off")) }
+        if read as u64 == size_bytes { Ok(()) } else { Err(self.wrong("page is truncated")) }
     }
 }
 

@@ -154,19 +154,19 @@ impl Objects {
     /// Why an archive cannot be opened with these keys, or may not be: whoever encrypts takes none that anybody could have written.
     fn locked(&self, keys: &Keys, archive: &Archive) -> Option<String> {
         let Some(encryption) = &archive.manifest.encryption else {
-            return keys.encrypts().then(|| "it is not encrypted, and archives are to be".to_owned());
+            return keys.encrypts().then(|| "snapshot is not encrypted, but encryption is required".to_owned());
         };
         if !encryption.is_known() {
-            return Some(format!("encrypted with {}, which this e2d cannot read", encryption.scheme));
+            return Some(format!("unsupported encryption scheme {}", encryption.scheme));
         }
         match &self.key.0 {
             Some((_, Read::Done(Some(key)))) if keys.has(key.master()) => None,
             Some((_, Read::Done(Some(key)))) => {
-                Some(format!("encrypted under the master key {}, which is not given", cut(key.master())))
+                Some(format!("encrypted with master key {}, which is not configured", cut(key.master())))
             }
-            Some((_, Read::Done(None))) => Some("its key cannot be understood".to_owned()),
+            Some((_, Read::Done(None))) => Some("cannot parse the data key".to_owned()),
             Some((_, Read::Closed(reason))) => Some(reason.clone()),
-            Some((_, Read::Gone)) | None => Some("its key is not in the store".to_owned()),
+            Some((_, Read::Gone)) | None => Some("data key is missing from the backup store".to_owned()),
         }
     }
 
@@ -186,9 +186,9 @@ impl Objects {
             contents.damaged.push(Damaged { name, archive: Some(Box::new(archive.clone())), reason });
         };
         match stored_bytes {
-            None => return damaged("there is no data".to_owned()),
+            None => return damaged("data object is missing".to_owned()),
             Some(size_bytes) if size_bytes != expected_bytes => {
-                return damaged(format!("the data has {size_bytes} bytes, the manifest says {expected_bytes}"));
+                return damaged(format!("snapshot size mismatch: found {size_bytes} bytes, expected {expected_bytes}"));
             }
             Some(_) => {}
         }
@@ -249,7 +249,7 @@ fn understand(name: ArchiveName, bytes: &[u8]) -> Result<Archive, Bad> {
         Err(error) => return Err(Bad::Damaged(cut(&error.to_string()))),
     };
     if archive.name() != name {
-        return Err(Bad::Damaged(format!("the manifest belongs to {}", archive.name())));
+        return Err(Bad::Damaged(format!("manifest belongs to snapshot {}", archive.name())));
     }
     Ok(archive)
 }

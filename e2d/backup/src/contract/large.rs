@@ -13,7 +13,7 @@ const SIZE: usize = 12 * 1024 * 1024 + 13;
 
 async fn read(store: &Arc<dyn Store>, key: &Key, span: Span) -> Result<(u64, Vec<u8>), Violation> {
     let found = done("get_stream", store.get_stream(key, span).await)?;
-    let Some(mut download) = found else { return Err(Violation(format!("{key} is not there"))) };
+    let Some(mut download) = found else { return Err(Violation(format!("{key} does not exist"))) };
     let mut bytes = Vec::new();
     download.body.read_to_end(&mut bytes).await.map_err(|error| Violation(format!("reading {key}: {error}")))?;
     Ok((download.size_bytes, bytes))
@@ -38,8 +38,8 @@ pub(super) async fn a_large_object_comes_back_in_any_part(stores: Handles) -> Re
     ];
     for (span, expected) in spans {
         let (size, found) = read(&stores[1], &key, span).await?;
-        ensure(size == SIZE as u64, || format!("{span:?}: the whole has {size} bytes"))?;
-        ensure(found == bytes[expected], || format!("{span:?}: {} other bytes", found.len()))?;
+        ensure(size == SIZE as u64, || format!("{span:?}: wrong object size {size}"))?;
+        ensure(found == bytes[expected], || format!("{span:?}: content mismatch ({} bytes)", found.len()))?;
     }
     let listed = list_all(&stores[1], "archives/").await?;
     ensure(listed.len() == 1 && listed[0].size_bytes == SIZE as u64, || format!("listed as {listed:?}"))
@@ -49,17 +49,17 @@ pub(super) async fn a_stream_only_creates(stores: Handles) -> Result<(), Violati
     let key = key("archives/1/large")?;
     create(&stores[0], &key, b"first").await?;
     let bytes = noise(4, SIZE);
-    refused("a stream over an object", &stores[1].put_stream(&key, &mut bytes.as_slice()).await)?;
+    refused("streaming over an existing object", &stores[1].put_stream(&key, &mut bytes.as_slice()).await)?;
     let found = get(&stores[0], &key).await?;
-    ensure(found.as_ref().is_some_and(|found| found.bytes == b"first"), || format!("it was changed: {found:?}"))
+    ensure(found.as_ref().is_some_and(|found| found.bytes == b"first"), || format!("object was modified: {found:?}"))
 }
 
 /// Nothing that looks like an object may be left: not under its name, and not under another one.
 async fn ensure_nothing(store: &Arc<dyn Store>, key: &Key) -> Result<(), Violation> {
     let found = get(store, key).await?.map(|found| found.bytes.len());
-    ensure(found.is_none(), || format!("{found:?} bytes are left under its name"))?;
+    ensure(found.is_none(), || format!("partial object of {found:?} bytes remains"))?;
     let listed = list_all(store, "").await?;
-    ensure(listed.is_empty(), || format!("left: {listed:?}"))
+    ensure(listed.is_empty(), || format!("leftover objects: {listed:?}"))
 }
 
 /// A source that gives some bytes and then fails, or never gives more.
@@ -96,7 +96,7 @@ pub(super) async fn a_failing_source_leaves_nothing(stores: Handles) -> Result<(
         ensure_nothing(&stores[1], &key).await?;
     }
     let key = key("archives/1/large")?;
-    done("the next attempt", stores[0].put_stream(&key, &mut b"whole".as_slice()).await).map(drop)
+    done("retry", stores[0].put_stream(&key, &mut b"whole".as_slice()).await).map(drop)
 }
 
 pub(super) async fn a_cancelled_stream_leaves_nothing(stores: Handles) -> Result<(), Violation> {
@@ -107,7 +107,7 @@ pub(super) async fn a_cancelled_stream_leaves_nothing(stores: Handles) -> Result
         // Until the source has nothing more to give; then the future is dropped.
         std::future::poll_fn(|cx| {
             if stream.as_mut().poll(cx).is_ready() {
-                return Poll::Ready(Err(Violation("a stream ended that has no end".to_owned())));
+                return Poll::Ready(Err(Violation("upload finished before its source did".to_owned())));
             }
             cx.waker().wake_by_ref();
             Poll::Ready(Ok(()))
@@ -116,7 +116,7 @@ pub(super) async fn a_cancelled_stream_leaves_nothing(stores: Handles) -> Result
         for _ in 0..1000 {
             tokio::task::yield_now().await;
             let polled = std::future::poll_fn(|cx| Poll::Ready(stream.as_mut().poll(cx))).await;
-            ensure(polled.is_pending(), || "a stream ended that has no end".to_owned())?;
+            ensure(polled.is_pending(), || "upload finished before its source did".to_owned())?;
         }
     }
     ensure_nothing(&stores[1], &key).await

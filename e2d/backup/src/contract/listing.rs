@@ -20,8 +20,8 @@ async fn by_pages(store: &Arc<dyn Store>, prefix: &str, size: usize) -> Result<V
     let mut all: Vec<Entry> = Vec::new();
     loop {
         let page = done("list", store.list(&prefix, all.last().map(|entry| &entry.key), size).await)?;
-        ensure(page.entries.len() <= size, || format!("{} entries where {size} were asked for", page.entries.len()))?;
-        ensure(!page.more || !page.entries.is_empty(), || "an empty page that has more".to_owned())?;
+        ensure(page.entries.len() <= size, || format!("{} entries exceed the page size {size}", page.entries.len()))?;
+        ensure(!page.more || !page.entries.is_empty(), || "empty page is marked as truncated".to_owned())?;
         all.extend(page.entries);
         ensure(all.is_sorted_by(|one, next| one.key < next.key), || format!("not in order: {all:?}"))?;
         if !page.more {
@@ -87,9 +87,9 @@ pub(super) async fn a_list_tells_the_states_of_an_object_apart(stores: Handles) 
             stamps.extend(listed.iter().map(|entry| entry.stamp));
         }
         let seen = &stamps[stamps.len() - 2 * stores.len()..];
-        ensure(seen.iter().all(|stamp| *stamp == seen[0]), || format!("two stamps of one state: {seen:?}"))?;
+        ensure(seen.iter().all(|stamp| *stamp == seen[0]), || format!("stamp changed without a write: {seen:?}"))?;
         let before = stamps[..stamps.len() - seen.len()].contains(&seen[0]);
-        ensure(!before, || format!("round {round}: the stamp of an earlier state: {stamps:?}"))?;
+        ensure(!before, || format!("round {round}: stamp was reused: {stamps:?}"))?;
         // Of the same size, so that nothing else tells.
         let bytes = [b'1' + round];
         version = done("put", stores[0].put(&key, &bytes, Condition::Matches(version)).await)?;

@@ -27,13 +27,13 @@ async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Versi
     while let Some(writer) = writers.join_next().await {
         match writer.map_err(|error| Violation(error.to_string()))? {
             (bytes, Ok(version)) => winners.push((bytes, version)),
-            (_, lost) => refused("a writer that came late", &lost)?,
+            (_, lost) => refused("losing writer", &lost)?,
         }
     }
     let found = get(&stores[0], key).await?;
     match (winners.as_slice(), found) {
         ([(bytes, version)], Some(found)) if found.bytes == *bytes && found.version == *version => Ok(version.clone()),
-        (winners, found) => Err(Violation(format!("{} winners, and {found:?} is there", winners.len()))),
+        (winners, found) => Err(Violation(format!("{} winners, stored object is {found:?}", winners.len()))),
     }
 }
 
@@ -109,7 +109,9 @@ pub(super) async fn a_stream_and_a_put_race_fairly(stores: Handles) -> Result<()
             _ => return Err(Violation(format!("the stream got {stream:?}, the put {put:?}"))),
         };
         let found = get(&stores[0], &key).await?;
-        ensure(found.as_ref().is_some_and(|found| found.bytes == expected), || format!("not the winner's: {found:?}"))?;
+        ensure(found.as_ref().is_some_and(|found| found.bytes == expected), || {
+            format!("stored object is not the winner's: {found:?}")
+        })?;
     }
     Ok(())
 }
@@ -124,10 +126,10 @@ pub(super) async fn a_deleted_object_is_not_replaced(stores: Handles) -> Result<
             tokio::join!(stores[0].put(&key, b"new", Condition::Matches(seen)), stores[1].delete(&key));
         done("delete", deleted)?;
         if replaced.is_err() {
-            refused("replacing what was deleted", &replaced)?;
+            refused("replacing a deleted object", &replaced)?;
         }
         let found = get(&stores[0], &key).await?;
-        ensure(found.is_none(), || format!("back after its deletion: {found:?}, replacement {replaced:?}"))?;
+        ensure(found.is_none(), || format!("deleted object reappeared: {found:?}, replacement {replaced:?}"))?;
     }
     Ok(())
 }

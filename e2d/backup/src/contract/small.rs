@@ -6,7 +6,7 @@ use crate::store::{Condition, Span, Version};
 /// S2: an empty store answers, and what it answers is not an error.
 pub(super) async fn an_empty_store_says_so(stores: Handles) -> Result<(), Violation> {
     for store in &stores {
-        ensure(!store.describe().is_empty(), || "it has no description".to_owned())?;
+        ensure(!store.describe().is_empty(), || "store description is empty".to_owned())?;
         for name in ["lineage", "archives/1/x"] {
             let found = get(store, &key(name)?).await?;
             ensure(found.is_none(), || format!("get {name}: {found:?}"))?;
@@ -28,7 +28,7 @@ pub(super) async fn what_was_put_comes_back(stores: Handles) -> Result<(), Viola
         for store in &stores {
             let found = get(store, &key).await?;
             let same = found.as_ref().is_some_and(|found| found.bytes == bytes && found.version == version);
-            ensure(same, || format!("{key}: other bytes or another version than were put"))?;
+            ensure(same, || format!("{key}: content or version differs from the write"))?;
         }
     }
     Ok(())
@@ -51,17 +51,17 @@ pub(super) async fn only_what_was_read_is_replaced(stores: Handles) -> Result<()
     let (one, other) = (&stores[0], &stores[1]);
     let key = key("lineage")?;
     let never = Condition::Matches(Version("never".to_owned()));
-    refused("replacing what is not there", &one.put(&key, b"x", never.clone()).await)?;
+    refused("replacing a missing object", &one.put(&key, b"x", never.clone()).await)?;
     ensure(get(one, &key).await?.is_none(), || "a refused replacement created the object".to_owned())?;
 
     let first = create(one, &key, b"first").await?;
     refused("replacing another version", &one.put(&key, b"x", never).await)?;
     let second = done("replace", other.put(&key, b"second", Condition::Matches(first.clone())).await)?;
-    ensure(first != second, || format!("two states have one version, {first}"))?;
+    ensure(first != second, || format!("version {first} was reused"))?;
     refused("replacing by a stale version", &one.put(&key, b"x", Condition::Matches(first)).await)?;
     let found = get(one, &key).await?;
     let same = found.as_ref().is_some_and(|found| found.bytes == b"second" && found.version == second);
-    ensure(same, || format!("not what was written last: {found:?}"))
+    ensure(same, || format!("stale read: {found:?}"))
 }
 
 /// S22: a hostile object costs no memory.
@@ -70,7 +70,9 @@ pub(super) async fn what_is_too_large_is_not_read(stores: Handles) -> Result<(),
     let key = key("archives/1/m")?;
     create(&stores[0], &key, &noise(2, 1000)).await?;
     let found = done("get at the limit", stores[0].get(&key, 1000).await)?;
-    ensure(found.is_some_and(|found| found.bytes.len() == 1000), || "not whole at the limit".to_owned())?;
+    ensure(found.is_some_and(|found| found.bytes.len() == 1000), || {
+        "object at the size limit was truncated".to_owned()
+    })?;
     let refusal = stores[0].get(&key, 999).await;
     let named = matches!(refusal, Err(StoreError::TooLarge { size_bytes: 1000, limit_bytes: 999, .. }));
     ensure(named, || format!("one byte over the limit: {refusal:?}"))
@@ -83,10 +85,10 @@ pub(super) async fn deleting_is_final_and_repeatable(stores: Handles) -> Result<
     for store in &stores {
         done("delete", store.delete(&gone).await)?;
         ensure(get(store, &gone).await?.is_none(), || "a deleted object is still there".to_owned())?;
-        refused("replacing what was deleted", &store.put(&gone, b"x", Condition::Matches(version.clone())).await)?;
+        refused("replacing a deleted object", &store.put(&gone, b"x", Condition::Matches(version.clone())).await)?;
     }
-    done("delete of what never was", stores[0].delete(&key("never/was")?).await)?;
-    ensure(get(&stores[0], &stays).await?.is_some(), || "its neighbour is gone too".to_owned())?;
+    done("deleting a missing object", stores[0].delete(&key("never/was")?).await)?;
+    ensure(get(&stores[0], &stays).await?.is_some(), || "delete removed another object".to_owned())?;
     create(&stores[1], &gone, b"again").await.map(drop)
 }
 
@@ -114,7 +116,9 @@ pub(super) async fn odd_keys_are_kept_apart(stores: Handles) -> Result<(), Viola
     }
     for name in odd {
         let found = get(&stores[1], &key(name)?).await?;
-        ensure(found.is_some_and(|found| found.bytes == name.as_bytes()), || format!("{name:?} is another object"))?;
+        ensure(found.is_some_and(|found| found.bytes == name.as_bytes()), || {
+            format!("{name:?} has the wrong content")
+        })?;
     }
     let mut expected: Vec<&str> = odd.to_vec();
     expected.sort_unstable();

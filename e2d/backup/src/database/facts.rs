@@ -153,7 +153,7 @@ impl<R: Read + Seek> Database<R> {
         let mut leases = Vec::new();
         let mut reached = self.reached.clone();
         self.walk("lease", &mut reached, |key, value| {
-            let id = i64::from_be_bytes(*key.first_chunk().ok_or("a key that is no lease")?);
+            let id = i64::from_be_bytes(*key.first_chunk().ok_or("invalid lease ID")?);
             let LeaseEntry { ttl, .. } = LeaseEntry::decode(value).map_err(|error| error.to_string())?;
             leases.push(Lease { id, ttl_seconds: ttl });
             Ok(())
@@ -183,7 +183,7 @@ impl<R: Read + Seek> Database<R> {
         let mut value = Vec::new();
         while cursor.advance(&mut self.bolt, reached)? {
             if cursor.is_bucket() {
-                return Err(wrong("a bucket where none belongs".to_owned()));
+                return Err(wrong("unexpected nested bucket".to_owned()));
             }
             cursor.value(&mut self.bolt, MAX_ENTRY_BYTES, &mut value)?;
             each(cursor.key(), &value).map_err(wrong)?;
@@ -199,7 +199,7 @@ impl<R: Read + Seek> Database<R> {
                 b"term" => meta.raft_term = Some(number(value)?),
                 b"storageVersion" => meta.storage_version = Some(text(value)?),
                 b"scheduledCompactRev" | b"finishedCompactRev" => {
-                    let (position, _) = record::Position::parse(value).ok_or("a compaction of no revision")?;
+                    let (position, _) = record::Position::parse(value).ok_or("invalid compaction revision")?;
                     meta.compact_revision = meta.compact_revision.max(position.revision);
                 }
                 b"confState" => {
@@ -219,7 +219,7 @@ impl<R: Read + Seek> Database<R> {
         self.walk("members", reached, |key, value| {
             let member: Member = json(value)?;
             if members.len() == MAX_MEMBERS || text(key)?.parse() != Ok(member.id) {
-                return Err("not a list of members".to_owned());
+                return Err("invalid member list".to_owned());
             }
             members.push(member);
             Ok(())
@@ -238,7 +238,7 @@ impl<R: Read + Seek> Database<R> {
                 other => AlarmKind::Other(other),
             };
             if alarms.len() == 2 * MAX_MEMBERS {
-                return Err("not a list of alarms".to_owned());
+                return Err("too many alarms".to_owned());
             }
             alarms.push(Alarm { member: MemberId(entry.member), kind });
             Ok(())
@@ -322,7 +322,7 @@ fn keyspace<R: Read + Seek>(database: &mut Database<R>, reached: Reached) -> Res
 }
 
 fn number(value: &[u8]) -> Result<u64, String> {
-    value.try_into().map(u64::from_be_bytes).map_err(|_| "not a number of 8 bytes".to_owned())
+    value.try_into().map(u64::from_be_bytes).map_err(|_| "expected an 8-byte integer".to_owned())
 }
 
 fn text(value: &[u8]) -> Result<String, String> {

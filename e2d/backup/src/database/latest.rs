@@ -179,7 +179,7 @@ impl History {
             return Ok(None);
         }
         let Some((position, deletion)) = Position::parse(self.cursor.key()).filter(|_| !self.cursor.is_bucket()) else {
-            return Err(DatabaseError::Entry { bucket: "key", what: "a key that is no revision".to_owned() });
+            return Err(DatabaseError::Entry { bucket: "key", what: "invalid revision key".to_owned() });
         };
         if position.revision > self.until {
             return Ok(None);
@@ -230,7 +230,7 @@ impl<R: Read + Seek> Latest<'_, R> {
             let Some(history) = &mut self.history else { return Ok(None) };
             match history.next(self.database)? {
                 Some((position, false, Some(head))) if self.tracker.is_newest(&head.key, position) => {
-                    let wrong = |_| DatabaseError::Record { position, what: "not a key and value" };
+                    let wrong = |_| DatabaseError::Record { position, what: "invalid KeyValue message" };
                     return KeyValue::decode(history.value.as_slice()).map(Some).map_err(wrong);
                 }
                 Some(_) => {}

@@ -118,16 +118,16 @@ pub(super) fn head(position: Position, deletion: bool, value: &[u8]) -> Result<O
     if value.is_empty() && !deletion {
         return Ok(None);
     }
-    let Ok(head) = Head::decode(value) else { return wrong("not a key and value") };
+    let Ok(head) = Head::decode(value) else { return wrong("invalid KeyValue message") };
     if head.key.is_empty() {
-        return wrong("no key");
+        return wrong("empty key");
     }
     if !deletion {
         if head.mod_revision != position.revision.0 {
-            return wrong("lies at another revision than it says");
+            return wrong("mod_revision does not match the revision key");
         }
         if head.create_revision > head.mod_revision || head.version < 1 {
-            return wrong("created after it was changed");
+            return wrong("invalid create_revision or version");
         }
     }
     Ok(Some(head))

@@ -28,7 +28,7 @@ impl<R: Read + Seek> Since<'_, R> {
             return Ok(None);
         }
         let Some((position, deletion)) = Position::parse(cursor.key()).filter(|_| !cursor.is_bucket()) else {
-            return Err(DatabaseError::Entry { bucket: "key", what: "a key that is no revision".to_owned() });
+            return Err(DatabaseError::Entry { bucket: "key", what: "invalid revision key".to_owned() });
         };
         let mut value = Vec::new();
         cursor.value(&mut self.database.bolt, MAX_VALUE_BYTES, &mut value)?;

@@ -109,7 +109,7 @@ fn size(source: &mut dyn Read) -> Result<u64, OldError> {
             break;
         }
     }
-    Err(OldError::Packed(io::Error::new(io::ErrorKind::InvalidData, "it does not tell its size")))
+    Err(OldError::Packed(io::Error::new(io::ErrorKind::InvalidData, "invalid size header")))
 }
 
 /// HMAC over SHA-512/256, which the library has no name for.

@@ -47,22 +47,22 @@ struct Pointer {
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
     /// The store cannot be asked.
-    #[error("backups of the program before cannot be looked for")]
+    #[error("cannot look up Go e2d backups")]
     Store(#[from] StoreError),
     /// There is none.
-    #[error("{store} holds neither {POINTER} nor {ONLY}")]
+    #[error("no Go e2d backup in {store}: found neither {POINTER} nor {ONLY}")]
     Nothing {
         /// Where.
         store: String,
     },
     /// The pointer names something else than a backup beside it.
-    #[error("{store}{POINTER} names no backup beside it")]
+    #[error("{store}{POINTER} does not point to a backup in the same location")]
     Pointer {
         /// Where.
         store: String,
     },
     /// The pointer names a backup that is not there.
-    #[error("{0} is not there")]
+    #[error("{0} does not exist")]
     Missing(String),
 }
 
@@ -70,13 +70,13 @@ pub enum FindError {
 #[derive(Debug, thiserror::Error)]
 pub enum PutError {
     /// The archive cannot be had.
-    #[error("the archive cannot be unpacked")]
+    #[error("cannot extract the snapshot")]
     Fetch(#[from] FetchError),
     /// The store does not take it.
-    #[error("it cannot be stored for the program before")]
+    #[error("cannot write the backup for Go e2d")]
     Store(#[from] StoreError),
     /// The link cannot be made.
-    #[error("{0} cannot be made to name it")]
+    #[error("cannot point {0} at the exported backup")]
     Link(Utf8PathBuf, #[source] io::Error),
 }
 

@@ -34,10 +34,10 @@ struct Label {
 #[derive(Debug, thiserror::Error)]
 pub enum SegmentError {
     /// The store does not say which there are.
-    #[error("the recorded changes cannot be listed")]
+    #[error("cannot list deltas")]
     List(#[source] StoreError),
     /// The store did not give it.
-    #[error("{segment} cannot be read")]
+    #[error("cannot download delta {segment}")]
     Store {
         /// Which.
         segment: SegmentName,
@@ -45,7 +45,7 @@ pub enum SegmentError {
         source: StoreError,
     },
     /// Its key cannot be had.
-    #[error("{segment} cannot be opened")]
+    #[error("cannot decrypt delta {segment}")]
     Key {
         /// Which.
         segment: SegmentName,
@@ -53,10 +53,10 @@ pub enum SegmentError {
         source: KeyError,
     },
     /// It was listed, and is not there.
-    #[error("{0} is not there any more")]
+    #[error("delta {0} no longer exists")]
     Gone(SegmentName),
     /// It is not what was written.
-    #[error("{segment} is damaged: {what}")]
+    #[error("delta {segment} is corrupt: {what}")]
     Damaged {
         /// Which.
         segment: SegmentName,
@@ -64,7 +64,7 @@ pub enum SegmentError {
         what: String,
     },
     /// It goes on with another history than the one before it.
-    #[error("{segment} does not go on with what was at revision {at}: the cluster's history parted there")]
+    #[error("delta {segment} does not continue from revision {at}: the cluster's history diverged there")]
     Parted {
         /// Which.
         segment: SegmentName,
@@ -178,23 +178,29 @@ pub(super) fn decode(stored: &[u8], name: &SegmentName, key: Option<&DataKey>) -
     let text = |error: io::Error| error.to_string();
     let plain = match key {
         None => unpack(stored).map_err(text)?,
-        Some(key) => unpack(Opener::new(key.frames_of(&label(name)).ok_or("no key")?, stored)).map_err(text)?,
+        Some(key) => {
+            unpack(Opener::new(key.frames_of(&label(name)).ok_or("cannot derive the decryption key")?, stored))
+                .map_err(text)?
+        }
     };
-    let end = plain.iter().position(|byte| *byte == b'\n').ok_or("no label")?;
+    let end = plain.iter().position(|byte| *byte == b'\n').ok_or("header is missing")?;
     let (line, records) = (&plain[..end], &plain[end + 1..]);
     let label: Label = serde_json::from_slice(line).map_err(|error| error.to_string())?;
     if label.format != FORMAT {
-        return Err(format!("format {}, and this e2d reads format {FORMAT}: upgrade it", label.format));
+        return Err(format!(
+            "unsupported delta format {} (this version reads format {FORMAT}); upgrade e2d",
+            label.format
+        ));
     }
     if label.name != name.key().as_str() {
-        return Err(format!("it belongs to {}", label.name.chars().take(200).collect::<String>()));
+        return Err(format!("header belongs to delta {}", label.name.chars().take(200).collect::<String>()));
     }
     if (label.records.size_bytes, label.records.sha256) != (records.len() as u64, Digest::of(records)) {
-        return Err("its records are not those that were written".to_owned());
+        return Err("size or checksum mismatch".to_owned());
     }
-    let records = parse(records).ok_or("its records cannot be read")?;
+    let records = parse(records).ok_or("cannot parse records")?;
     let segment = Segment { follows: name.follows, joint: label.joint, leases: label.leases, records };
-    is_whole(&segment, name).then_some(segment).ok_or_else(|| "a change is missing in it".to_owned())
+    is_whole(&segment, name).then_some(segment).ok_or_else(|| "records are incomplete".to_owned())
 }
 
 fn unpack(stored: impl Read) -> io::Result<Vec<u8>> {

@@ -34,8 +34,8 @@ pub enum ReplayError {
     Segment(#[from] SegmentError),
     /// There is no way to the revision that is wanted.
     #[error(
-        "the segments lead from revision {from} to {reaches}, and not to {wanted}: \
-         `e2d restore --revision {reaches}` goes as far as they do"
+        "deltas cover revisions {from} to {reaches}, but not {wanted}; run `e2d restore --revision \
+         {reaches}` to restore the latest reachable revision"
     )]
     Gap {
         /// What the archive holds.
@@ -48,7 +48,7 @@ pub enum ReplayError {
         source: Option<SegmentError>,
     },
     /// The database cannot be read or written.
-    #[error("the database {path} cannot be extended")]
+    #[error("cannot apply deltas to database {path}")]
     Database {
         /// The file.
         path: Utf8PathBuf,
@@ -113,7 +113,7 @@ pub async fn replay(
         if sizes.len() == known {
             return Err(error.into());
         }
-        tracing::warn!(%error, "a segment is left out, and another way is looked for");
+        tracing::warn!(%error, "skipping unusable delta; trying another delta chain");
         unfit = Some(error);
     }
     in_thread(move || replay.finish()).await.map_err(failed)?;
@@ -181,7 +181,7 @@ async fn fetch(
             }
             match readers.join_next().await {
                 Some(Ok((at, stored))) => early.insert(at, stored),
-                ended => return Err(lost(format!("who read it is gone: {ended:?}"))),
+                ended => return Err(lost(format!("download task exited unexpectedly: {ended:?}"))),
             };
         };
         let key = match data_keys.get(&name.writer) {

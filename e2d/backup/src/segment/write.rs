@@ -27,7 +27,7 @@ pub struct Packed {
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
     /// The store did not take it.
-    #[error("{segment} cannot be stored")]
+    #[error("cannot upload delta {segment}")]
     Store {
         /// Which.
         segment: SegmentName,
@@ -35,7 +35,7 @@ pub enum WriteError {
         source: StoreError,
     },
     /// It holds nothing, more than a segment may, or not every change from the first to the last.
-    #[error("{0} cannot be a segment: it is empty, too large, or lacks a change")]
+    #[error("invalid delta {0}: empty, too large or incomplete")]
     Unfit(SegmentName),
 }
 

@@ -17,7 +17,7 @@ pub async fn again<T, E: fmt::Display, F: Future<Output = Result<T, E>>>(
     loop {
         match attempt().await {
             Err(error) if tries < ATTEMPTS && disposition(&error) == Disposition::Retry => {
-                tracing::debug!(%error, tries, "the store is asked again");
+                tracing::debug!(%error, tries, "retrying backup store request");
                 tokio::time::sleep(Duration::from_secs(tries.into())).await;
                 tries += 1;
             }

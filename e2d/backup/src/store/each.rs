@@ -24,7 +24,7 @@ pub(crate) async fn next_page(store: &dyn Store, prefix: &Prefix, after: &mut Op
     let page = store.list(prefix, after.as_ref(), LIST_LIMIT).await?;
     let last = page.entries.last().map(|entry| entry.key.clone());
     if page.more && last <= *after {
-        let source = "a list that does not go on".into();
+        let source = "list pagination did not advance".into();
         return Err(StoreError::Malformed { object: store.describe() + prefix.as_str(), source });
     }
     *after = last;

@@ -11,13 +11,13 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
     /// The write's condition did not hold. Nothing was written.
-    #[error("{object}: not in the state that the write asks for")]
+    #[error("{object}: conditional write failed its precondition")]
     Conflict {
         /// What was to be written.
         object: String,
     },
     /// The reply to a write was lost. It may or may not have taken place, and may still do so.
-    #[error("{object}: not known whether it was changed")]
+    #[error("{object}: write may or may not have succeeded")]
     Ambiguous {
         /// What was to be written.
         object: String,
@@ -25,7 +25,7 @@ pub enum StoreError {
         source: Box<dyn Error + Send + Sync>,
     },
     /// The store cannot be reached now. Nothing was learned, nothing was written.
-    #[error("{object}: the store cannot be reached")]
+    #[error("{object}: backup store is unreachable")]
     Unreachable {
         /// What was asked for.
         object: String,
@@ -42,7 +42,7 @@ pub enum StoreError {
     },
     /// The store is not what it should be, for example a file where a folder belongs. Nothing was
     /// learned, nothing was written.
-    #[error("{object}: not as a store should be")]
+    #[error("{object}: unexpected response or content from the backup store")]
     Malformed {
         /// What was asked for.
         object: String,
@@ -50,7 +50,7 @@ pub enum StoreError {
         source: Box<dyn Error + Send + Sync>,
     },
     /// The store has no space left for this, or none but what others need. Nothing was written.
-    #[error("{object}: no space left in the store")]
+    #[error("{object}: no space left in the backup store")]
     Full {
         /// What was to be written.
         object: String,
@@ -58,7 +58,7 @@ pub enum StoreError {
         source: Box<dyn Error + Send + Sync>,
     },
     /// The object is larger than the caller is ready to read. Nothing was read.
-    #[error("{object}: {size_bytes} bytes, where at most {limit_bytes} are expected")]
+    #[error("{object}: size of {size_bytes} bytes exceeds the limit of {limit_bytes}")]
     TooLarge {
         /// What was asked for.
         object: String,
@@ -68,7 +68,7 @@ pub enum StoreError {
         limit_bytes: u64,
     },
     /// The bytes to store could not be had from the caller's source. Nothing was written.
-    #[error("{object}: the bytes to store ended early")]
+    #[error("{object}: cannot read the data to upload")]
     Source {
         /// What was to be written.
         object: String,

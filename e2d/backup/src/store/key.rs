@@ -15,7 +15,7 @@ const MAX_NAMES: usize = 16;
 
 /// Why a text cannot name an object.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is not an object key: {rule}")]
+#[error("invalid object key {text:?}: {rule}")]
 pub struct InvalidKey {
     /// The text, cut to 80 characters.
     pub text: String,
@@ -25,10 +25,10 @@ pub struct InvalidKey {
 
 fn check_name(name: &str) -> Result<(), &'static str> {
     match name {
-        "" => Err("names between slashes are not empty"),
-        _ if name.starts_with('.') => Err("names do not begin with a dot"),
-        _ if name.len() > MAX_NAME_BYTES => Err("names have at most 200 bytes"),
-        _ if name.chars().any(char::is_control) => Err("names have no control characters"),
+        "" => Err("path components must not be empty"),
+        _ if name.starts_with('.') => Err("path components must not start with a dot"),
+        _ if name.len() > MAX_NAME_BYTES => Err("path components must not exceed 200 bytes"),
+        _ if name.chars().any(char::is_control) => Err("path components must not contain control characters"),
         _ => Ok(()),
     }
 }
@@ -36,10 +36,10 @@ fn check_name(name: &str) -> Result<(), &'static str> {
 fn check<'a>(text: &str, mut names: impl Iterator<Item = &'a str>) -> Result<(), InvalidKey> {
     let invalid = |rule| InvalidKey { text: text.chars().take(80).collect(), rule };
     if text.len() > MAX_BYTES {
-        return Err(invalid("keys have at most 512 bytes"));
+        return Err(invalid("keys must not exceed 512 bytes"));
     }
     if text.split('/').count() > MAX_NAMES {
-        return Err(invalid("keys have at most 16 names"));
+        return Err(invalid("keys must not have more than 16 path components"));
     }
     names.try_for_each(check_name).map_err(invalid)
 }

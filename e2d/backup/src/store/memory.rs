@@ -145,10 +145,10 @@ fn lost_reply(key: &Key) -> StoreError {
 fn refusal(fault: Fault, key: &str) -> StoreError {
     let object = url(key);
     match fault {
-        Fault::Denied => StoreError::Denied { object, source: "switched off".into() },
-        Fault::Full => StoreError::Full { object, source: "switched off".into() },
+        Fault::Denied => StoreError::Denied { object, source: "injected fault".into() },
+        Fault::Full => StoreError::Full { object, source: "injected fault".into() },
         Fault::Spoilt => StoreError::Unreachable { object, source: std::io::Error::from(Errno::IO).into() },
-        _ => StoreError::Unreachable { object, source: "switched off".into() },
+        _ => StoreError::Unreachable { object, source: "injected fault".into() },
     }
 }
 
@@ -285,7 +285,7 @@ impl AsyncRead for Broken {
         _: &mut std::task::Context<'_>,
         _: &mut tokio::io::ReadBuf<'_>,
     ) -> std::task::Poll<io::Result<()>> {
-        std::task::Poll::Ready(Err(io::Error::new(io::ErrorKind::ConnectionReset, "the download broke")))
+        std::task::Poll::Ready(Err(io::Error::new(io::ErrorKind::ConnectionReset, "download interrupted")))
     }
 }
 

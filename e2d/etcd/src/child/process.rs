@@ -45,7 +45,7 @@ impl Identity {
 
     /// A descriptor of the process with this number.
     pub(super) fn open(&self) -> io::Result<OwnedFd> {
-        let pid = Pid::from_raw(self.pid).ok_or_else(|| invalid("process id 0"))?;
+        let pid = Pid::from_raw(self.pid).ok_or_else(|| invalid("invalid PID 0"))?;
         Ok(rustix::process::pidfd_open(pid, PidfdFlags::empty())?)
     }
 
@@ -142,7 +142,7 @@ fn boot_id() -> io::Result<u128> {
 
 fn uuid(path: &str) -> io::Result<u128> {
     let text = fs_err::read_to_string(path)?;
-    u128::from_str_radix(&text.trim().replace('-', ""), 16).map_err(|_| invalid("no uuid"))
+    u128::from_str_radix(&text.trim().replace('-', ""), 16).map_err(|_| invalid("invalid UUID"))
 }
 
 fn pids() -> io::Result<impl Iterator<Item = i32>> {
@@ -151,7 +151,8 @@ fn pids() -> io::Result<impl Iterator<Item = i32>> {
 }
 
 fn start_time(pid: i32) -> io::Result<u64> {
-    parse_start_time(&fs_err::read_to_string(format!("/proc/{pid}/stat"))?).ok_or_else(|| invalid("no start time"))
+    parse_start_time(&fs_err::read_to_string(format!("/proc/{pid}/stat"))?)
+        .ok_or_else(|| invalid("cannot parse the process start time"))
 }
 
 /// Field 22; the second is the program's name in parentheses, and may hold anything.

@@ -91,7 +91,7 @@ impl Record {
     pub(super) fn complete(&mut self, identity: Identity, home: &Utf8Path) {
         self.identity = Some(identity);
         if let Err(error) = self.save(home) {
-            tracing::warn!(pid = identity.pid(), %error, "record of etcd's process not completed");
+            tracing::warn!(pid = identity.pid(), %error, "failed to update etcd process state file");
         }
     }
 
@@ -106,7 +106,7 @@ impl Record {
         match Self::parse(&bytes) {
             Ok(record) => Ok(Some(record)),
             Err(error) => {
-                tracing::warn!(%home, %error, "record of etcd's process not understood");
+                tracing::warn!(%home, %error, "ignoring invalid etcd process state file");
                 Ok(None)
             }
         }
@@ -116,9 +116,9 @@ impl Record {
         let invalid = |what: String| io::Error::new(io::ErrorKind::InvalidData, what);
         let stored: Stored = serde_json::from_slice(bytes)?;
         if stored.format > FORMAT {
-            return Err(invalid(format!("format {} is newer than this program's {FORMAT}", stored.format)));
+            return Err(invalid(format!("unsupported format {} (this version reads format {FORMAT})", stored.format)));
         }
-        let run = u128::from_str_radix(&stored.run, 16).map_err(|_| invalid("run is not an id".to_owned()))?;
+        let run = u128::from_str_radix(&stored.run, 16).map_err(|_| invalid("invalid run ID".to_owned()))?;
         let Stored { process: identity, args, program, version, gate, .. } = stored;
         Ok(Self { run: RunId(run), identity, args, program, version, gate })
     }

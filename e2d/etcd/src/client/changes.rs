@@ -42,13 +42,13 @@ impl Client {
     pub async fn follow(&self, from: Revision) -> Result<Changes, CallError> {
         let options = WatchOptions::new().with_all_keys().with_start_revision(from.0.max(1)).with_fragment();
         let mut watcher = self.raw.watch_client().max_decoding_message_size(MAX_MESSAGE_BYTES);
-        let stream = self.wait(self.asks("follow changes"), watcher.watch(b"", Some(options))).await?;
+        let stream = self.wait(self.asks("watch"), watcher.watch(b"", Some(options))).await?;
         Ok(Changes { stream, place: self.place.clone(), pending: Vec::new(), ready: VecDeque::new() })
     }
 
     /// How long a lease was granted for, in seconds; `None` if there is none of this id any more.
     pub async fn lease_ttl(&self, lease: i64) -> Result<Option<i64>, CallError> {
-        let answer = self.wait(self.asks("ask for a lease"), self.raw.lease_client().time_to_live(lease, None)).await?;
+        let answer = self.wait(self.asks("get lease TTL"), self.raw.lease_client().time_to_live(lease, None)).await?;
         Ok((answer.ttl() >= 0).then(|| answer.granted_ttl()))
     }
 }
@@ -66,9 +66,9 @@ impl Changes {
 
     /// Waits for one message.
     async fn receive(&mut self) -> Result<(), CallError> {
-        let call = Call { name: "follow changes", place: &self.place, changes: false };
+        let call = Call { name: "watch", place: &self.place, changes: false };
         let message = self.stream.message().await.map_err(|error| call.failed(&error))?;
-        let Some(message) = message else { return Err(call.malformed("the stream has ended")) };
+        let Some(message) = message else { return Err(call.malformed("watch stream closed")) };
         if message.canceled() {
             let kind = if message.compact_revision() > 0 { Kind::Compacted } else { Kind::Other };
             let detail = Some(message.cancel_reason().chars().take(200).collect());
@@ -76,7 +76,7 @@ impl Changes {
         }
         let (is_part, message) = (message.0.fragment, message.0);
         for event in message.events {
-            let Some(mut kv) = event.kv else { return Err(call.malformed("a change of no key")) };
+            let Some(mut kv) = event.kv else { return Err(call.malformed("watch event has no key")) };
             let (revision, lease) = (Revision(kv.mod_revision), kv.lease);
             let deletion = event.r#type == EventType::Delete as i32;
             if deletion {

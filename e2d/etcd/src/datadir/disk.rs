@@ -36,7 +36,7 @@ impl Disk {
         let mount =
             StatxFlags::from_bits_retain(found.stx_mask).contains(StatxFlags::MNT_ID).then_some(found.stx_mnt_id);
         let found = find(&String::from_utf8_lossy(&table), mount, &folder.canonicalize_utf8()?);
-        found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no mount is listed for `{folder}`")))
+        found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no mount found for `{folder}`")))
     }
 
     /// Whether it is this device.

@@ -40,7 +40,7 @@ pub struct Aside {
 #[derive(Debug, thiserror::Error)]
 pub enum QuarantineError {
     /// Somebody uses the data. Nothing was changed.
-    #[error("data in {data_dir} cannot be set aside while {user} uses it")]
+    #[error("cannot quarantine {data_dir}: in use by {user}")]
     InUse {
         /// The data directory.
         data_dir: Utf8PathBuf,
@@ -48,7 +48,7 @@ pub enum QuarantineError {
         user: User,
     },
     /// The system refused. What was moved or deleted before stays so; the rest stands where it stood.
-    #[error("{path} could not be {what}")]
+    #[error("cannot {what} {path}")]
     Io {
         /// What could not be moved or deleted.
         path: Utf8PathBuf,
@@ -69,7 +69,7 @@ pub fn put_aside(
 ) -> Result<Option<Aside>, QuarantineError> {
     let failed = |path: &Utf8Path| {
         let path = path.to_owned();
-        move |source| QuarantineError::Io { path, what: "set aside", source }
+        move |source| QuarantineError::Io { path, what: "quarantine", source }
     };
     let member = data_dir.join("member");
     let wal = wal_dir.filter(|wal| has_entries(wal));
@@ -93,7 +93,7 @@ pub fn put_aside(
     if member.exists() {
         durable::rename(&member, &path.join("member")).map_err(failed(&member))?;
     }
-    tracing::warn!(from = %data_dir, to = %path, reason, "data set aside");
+    tracing::warn!(from = %data_dir, to = %path, reason, "quarantined etcd data");
     Ok(Some(Aside { number, reason: plain(reason), path, wal_path }))
 }
 
@@ -126,7 +126,7 @@ pub fn prune(
 ) -> Result<Vec<Aside>, QuarantineError> {
     let failed = |path: &Utf8Path| {
         let path = path.to_owned();
-        move |source| QuarantineError::Io { path, what: "deleted from quarantine", source }
+        move |source| QuarantineError::Io { path, what: "delete quarantined data", source }
     };
     let mut kept = list(data_dir, wal_dir).map_err(failed(data_dir))?;
     let Some(newest) = kept.pop() else { return Ok(Vec::new()) };
@@ -144,7 +144,7 @@ pub fn prune(
         for path in oldest.wal_path.iter().chain([&oldest.path]) {
             fs_err::remove_dir_all(path).map_err(failed(path))?;
         }
-        tracing::info!(path = %oldest.path, newest = newest.number, "data in quarantine deleted");
+        tracing::info!(path = %oldest.path, newest = newest.number, "deleted old quarantined data");
         deleted.push(oldest);
     }
     Ok(deleted)

@@ -62,11 +62,11 @@ pub struct Torn {
 /// Why a log cannot be read. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WalError {
-    #[error("{path} could not be read")]
+    #[error("cannot read {path}")]
     Io { path: Utf8PathBuf, source: io::Error },
-    #[error("there is no log")]
+    #[error("WAL not found")]
     Missing,
-    #[error("{file} is damaged at byte {offset}: {what}")]
+    #[error("{file} is corrupt at byte {offset}: {what}")]
     Damaged { file: String, offset: u64, what: String, ids: Option<(ClusterId, MemberId)> },
 }
 
@@ -179,7 +179,7 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
     }
     let (Some((cluster, member)), Some(end)) = (reader.ids, end) else {
         let file = names.last().cloned().unwrap_or_default();
-        let what = "it does not say whose it is".to_owned();
+        let what = "metadata record is missing".to_owned();
         return Err(WalError::Damaged { file, offset: 0, what, ids: None });
     };
     // A snapshot record that was not committed was never used.
@@ -232,7 +232,7 @@ fn segments(dir: &Utf8Path) -> Result<Vec<String>, WalError> {
         return Err(WalError::Missing);
     }
     if let Some(pair) = found.windows(2).find(|pair| pair[0].0 + 1 != pair[1].0) {
-        let what = "the segment before it is missing".to_owned();
+        let what = "previous WAL segment is missing".to_owned();
         return Err(WalError::Damaged { file: pair[1].1.clone(), offset: 0, what, ids: None });
     }
     Ok(found.into_iter().map(|(_, name)| name).collect())
@@ -259,18 +259,18 @@ impl Reader {
     fn take(&mut self, kind: segment::Kind, data: &[u8]) -> Result<(), &'static str> {
         match kind {
             segment::Kind::Metadata => {
-                let metadata = Metadata::decode(data).map_err(|_| "unreadable metadata")?;
+                let metadata = Metadata::decode(data).map_err(|_| "invalid metadata record")?;
                 let ids = (ClusterId(metadata.cluster), MemberId(metadata.node));
                 if self.ids.is_some_and(|known| known != ids) {
-                    return Err("segments of different members");
+                    return Err("WAL segments belong to different members");
                 }
                 self.ids = Some(ids);
             }
             segment::Kind::Entry => {
-                let entry = Entry::decode(data).map_err(|_| "unreadable entry")?;
+                let entry = Entry::decode(data).map_err(|_| "invalid raft entry")?;
                 let newest = self.last.index.max(self.snapshots.map_or(0, |snapshot| snapshot.index));
                 if newest != 0 && entry.index > newest.saturating_add(1) {
-                    return Err("entries are missing");
+                    return Err("raft entries are missing");
                 }
                 // An index that was written before was not committed then; what stands last holds.
                 self.last = Position { term: entry.term, index: entry.index };
@@ -281,9 +281,9 @@ impl Reader {
                     _ => {}
                 }
             }
-            segment::Kind::State => self.state = State::decode(data).map_err(|_| "unreadable raft state")?,
+            segment::Kind::State => self.state = State::decode(data).map_err(|_| "invalid raft state")?,
             segment::Kind::Snapshot => {
-                let record = SnapshotRecord::decode(data).map_err(|_| "unreadable snapshot record")?;
+                let record = SnapshotRecord::decode(data).map_err(|_| "invalid snapshot record")?;
                 self.snapshots = self.snapshots.max(Some(Position { term: record.term, index: record.index }));
             }
         }
@@ -293,7 +293,7 @@ impl Reader {
 
 /// What an entry changes about who votes. One that etcd refused when it carried it out is not known from one that it did.
 fn change_by(entry: &Entry) -> Result<Option<Change>, &'static str> {
-    let change = ConfChange::decode(entry.data.as_slice()).map_err(|_| "unreadable change of the members")?;
+    let change = ConfChange::decode(entry.data.as_slice()).map_err(|_| "invalid membership change")?;
     let votes = match change.kind {
         0 => true,
         1 | 3 => false,

@@ -81,21 +81,19 @@ pub struct Extra {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExtraError {
     /// Not of the form that is expected.
-    #[error(
-        "{text:?} is not an argument for etcd: expected FLAG=VALUE, with a flag of small letters, digits and dashes"
-    )]
+    #[error("invalid etcd argument {text:?}: expected FLAG=VALUE, where FLAG has lowercase letters, digits and dashes")]
     Malformed {
         /// What was given, cut to 120 characters.
         text: String,
     },
     /// The flag is set by e2d.
-    #[error("--{flag} is set by e2d and cannot be given to etcd directly")]
+    #[error("--{flag} is set by e2d and cannot be overridden")]
     Owned {
         /// The flag, without dashes.
         flag: String,
     },
     /// The flag was given before.
-    #[error("--{flag} is given twice")]
+    #[error("--{flag} is specified more than once")]
     Twice {
         /// The flag, without dashes.
         flag: String,
@@ -164,12 +162,12 @@ impl Extra {
     /// Appends the flags, in alphabetical order.
     pub(super) fn append(&self, version: EtcdVersion, args: &mut Vec<String>) -> Result<(), LaunchError> {
         if version.minor < Minor::V3_6 && !self.gates.is_empty() {
-            let hint = "feature gates came with 3.6";
+            let hint = "feature gates require etcd 3.6 or newer";
             return Err(LaunchError::Unknown { flag: "feature-gates".to_owned(), version, hint });
         }
         for (flag, value) in &self.flags {
             if flag.starts_with("experimental-") && !version.prefixes_experimental() {
-                let hint = "write it without `experimental-`, or as a feature gate";
+                let hint = "remove the `experimental-` prefix or use a feature gate";
                 return Err(LaunchError::Unknown { flag: flag.clone(), version, hint });
             }
             args.push(format!("--{flag}={value}"));

@@ -10,7 +10,7 @@ pub struct Url(String);
 
 /// What is wrong with a URL. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{text:?} is not a URL of etcd: expected http://HOST:PORT or https://HOST:PORT, and nothing after the port")]
+#[error("invalid etcd URL {text:?}: expected http://HOST:PORT or https://HOST:PORT with nothing after the port")]
 pub struct UrlError {
     /// What was given, cut to 120 characters.
     pub text: String,

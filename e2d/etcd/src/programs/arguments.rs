@@ -12,7 +12,7 @@ pub enum ArgumentError {
     #[error(transparent)]
     Unknown(#[from] LaunchError),
     /// The program says so itself.
-    #[error("{path} refuses an argument: {said}")]
+    #[error("{path} rejected an argument: {said}")]
     Refused {
         /// The program.
         path: Utf8PathBuf,
@@ -36,7 +36,7 @@ impl Program {
             return Ok(());
         }
         let said = String::from_utf8_lossy(&output.stderr);
-        let said = said.lines().next().unwrap_or("it says nothing").chars().take(200).collect();
+        let said = said.lines().next().unwrap_or("no output").chars().take(200).collect();
         Err(ArgumentError::Refused { path: self.path.clone(), said })
     }
 }

@@ -74,7 +74,7 @@ impl Installed {
         }
         let (program, stamp) = ask(&self.folders, self.answer_within).await?;
         if program != known {
-            tracing::info!(version = %program.version, before = %known.version, path = %program.path, "etcd was replaced");
+            tracing::info!(version = %program.version, before = %known.version, path = %program.path, "etcd binary changed");
         }
         *self.last.lock().unwrap_or_else(PoisonError::into_inner) = (program.clone(), stamp);
         Ok(program)

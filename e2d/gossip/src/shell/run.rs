@@ -127,7 +127,7 @@ impl Run {
         }
         self.is_news = true;
         self.show();
-        tracing::info!(addr = %self.engine.me().addr, "gossip has stopped");
+        tracing::info!(addr = %self.engine.me().addr, "gossip stopped");
     }
 
     fn now(&self) -> Moment {
@@ -158,7 +158,7 @@ impl Run {
     /// Errors of earlier sends are reported here on some systems. None of them is ours to solve, but a
     /// lasting one must not make us spin.
     async fn note_receive_error(&mut self, error: &io::Error) {
-        tracing::debug!(%error, "gossip cannot receive");
+        tracing::debug!(%error, "failed to receive gossip datagram");
         tokio::time::sleep(Duration::from_millis(10)).await;
     }
 
@@ -213,7 +213,7 @@ impl Run {
         };
         if let Err(error) = sent {
             self.counters.unsent_datagrams += 1;
-            tracing::debug!(%to, %error, "gossip cannot send a datagram");
+            tracing::debug!(%to, %error, "failed to send gossip datagram");
         }
     }
 
@@ -225,7 +225,7 @@ impl Run {
         self.tasks.spawn(async move {
             let _permit = permit;
             if let Err(error) = stream::send(to, bytes).await {
-                tracing::debug!(%to, %error, "gossip cannot send a frame");
+                tracing::debug!(%to, %error, "failed to send gossip frame");
             }
         });
     }
@@ -247,12 +247,14 @@ impl Run {
                 return;
             }
             Event::Up(peer) => tracing::info!(%peer, "peer is up"),
-            Event::Down(peer) => tracing::info!(%peer, "peer is held dead"),
+            Event::Down(peer) => tracing::info!(%peer, "peer is down"),
             Event::Replaced { old, new } => tracing::info!(%old, %new, "peer was replaced"),
-            Event::Cloned { one, other } => tracing::error!(%one, %other, "one node runs twice"),
-            Event::Refused(why) => tracing::warn!(%why, "gossip refused an input"),
-            Event::Item { origin, topic, counter, .. } => tracing::debug!(%origin, topic, counter, "item heard"),
-            Event::ItemsEnded { origin, boot } => tracing::debug!(%origin, %boot, "items ended"),
+            Event::Cloned { one, other } => tracing::error!(%one, %other, "duplicate node ID in gossip"),
+            Event::Refused(why) => tracing::warn!(%why, "gossip rejected a local request"),
+            Event::Item { origin, topic, counter, .. } => {
+                tracing::debug!(%origin, topic, counter, "received gossip item")
+            }
+            Event::ItemsEnded { origin, boot } => tracing::debug!(%origin, %boot, "dropped a peer's gossip items"),
         }
         self.is_news = true;
     }

@@ -45,7 +45,7 @@ pub(super) fn accept(listener: TcpListener, tasks: &TaskTracker, stop: &Cancella
                     });
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "gossip cannot accept a connection");
+                    tracing::warn!(%error, "failed to accept gossip connection");
                     stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await;
                 }
             }

@@ -140,7 +140,7 @@ fn kind(folder: &OwnedFd, name: &str, hint: FileType) -> Result<Kind, Trouble> {
     match file_type {
         FileType::Directory => Ok(Kind::Folder),
         FileType::Symlink if place::leads_to_folder(folder, name) => {
-            Err(Trouble::Malformed("a symbolic link to a folder lies in the store"))
+            Err(Trouble::Malformed("symbolic links to directories are not supported in the backup store"))
         }
         _ => Ok(Kind::Object),
     }

@@ -30,7 +30,9 @@ pub(super) fn acquire(state: &State, patience: Duration) -> Result<Held, Trouble
             Err(errno) => return Err(errno.into()),
         }
         if Instant::now() >= deadline {
-            return Err(Trouble::Absent(format!("its lock was held by another process for {patience:?}")));
+            return Err(Trouble::Absent(format!(
+                "timed out after {patience:?} waiting for another process to release the store lock"
+            )));
         }
         std::thread::sleep(PAUSE);
     }

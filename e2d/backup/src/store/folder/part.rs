@@ -30,7 +30,7 @@ impl Part {
         let State { folder: state, owner } = state;
         loop {
             let mut random = [0; 16];
-            aws_lc_rs::rand::fill(&mut random).map_err(|_| std::io::Error::other("no random numbers"))?;
+            aws_lc_rs::rand::fill(&mut random).map_err(|_| std::io::Error::other("random number generator failed"))?;
             let name = format!("{:032x}{SUFFIX}", u128::from_ne_bytes(random));
             let flags = OFlags::RDWR | OFlags::CREATE | OFlags::EXCL | OFlags::NOFOLLOW | OFlags::CLOEXEC;
             let file = rustix::fs::openat(&state, &*name, flags, Mode::RUSR | Mode::WUSR)?;
@@ -141,9 +141,11 @@ pub(super) fn sweep(location: &Location) -> Result<(), Trouble> {
             rustix::fs::unlinkat(&state, name, AtFlags::empty())
         });
         match removed {
-            Ok(()) => tracing::info!(name = ?name, "removed an incomplete object of a writer that died"),
+            Ok(()) => tracing::info!(name = ?name, "removed partial object left by an interrupted write"),
             Err(Errno::WOULDBLOCK | Errno::NOENT) => {}
-            Err(errno) => tracing::warn!(name = ?name, error = %errno, "an incomplete object cannot be removed"),
+            Err(errno) => {
+                tracing::warn!(name = ?name, error = %errno, "failed to remove partial object from the backup store")
+            }
         }
     }
     Ok(())

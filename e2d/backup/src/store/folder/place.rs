@@ -72,8 +72,8 @@ impl Trouble {
             Self::NoRoom { left_bytes, kept_bytes } => {
                 let (left, kept) = (left_bytes >> 20, kept_bytes >> 20);
                 let why = format!(
-                    "it would leave {left} MiB of this file system free, and {kept} MiB are kept for others, such as etcd: \
-                     make room there, or keep backups elsewhere (--snapshot-url)"
+                    "the write would leave {left} MiB free, but {kept} MiB are reserved for etcd and other processes; \
+                     free disk space or store backups elsewhere (--snapshot-url)"
                 );
                 StoreError::Full { object, source: why.into() }
             }
@@ -132,9 +132,9 @@ impl Location {
     /// Opens the store's folder itself.
     pub(super) fn open(&self) -> Result<OwnedFd, Trouble> {
         if let Some(mount_point) = self.mounts.unmounted_above(&self.path) {
-            return Err(Trouble::Absent(format!("{mount_point} is in /etc/fstab, and nothing is mounted there")));
+            return Err(Trouble::Absent(format!("{mount_point} is listed in /etc/fstab but is not mounted")));
         }
-        let missing = || Trouble::Absent(format!("the folder {} does not exist", self.path));
+        let missing = || Trouble::Absent(format!("directory {} does not exist", self.path));
         match open_folder(CWD, self.path.as_str(), OFlags::empty()) {
             Err(Errno::NOENT) if self.base == Base::MustExist => Err(missing()),
             Err(Errno::NOENT) => {

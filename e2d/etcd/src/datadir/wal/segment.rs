@@ -100,7 +100,7 @@ impl Segment {
                 Ok(None) => {}
                 Ok(Some(kind)) => return Ok(Step::Record { kind, data: &self.record.data }),
                 Err(Fault::Torn) if is_last => return self.end(),
-                Err(Fault::Torn) => return Ok(Step::Damaged("a record is not whole, and later segments exist")),
+                Err(Fault::Torn) => return Ok(Step::Damaged("truncated record before the last WAL segment")),
                 Err(Fault::Damaged(what)) => return Ok(Step::Damaged(what)),
             }
         }
@@ -121,14 +121,14 @@ impl Segment {
             return Ok(Err(Fault::Torn));
         }
         if body > LARGEST_RECORD_BYTES {
-            return Ok(Err(Fault::Damaged("a record is larger than 128 MiB")));
+            return Ok(Err(Fault::Damaged("record exceeds 128 MiB")));
         }
         let mut frame = vec![0; body as usize];
         self.file.read_exact(&mut frame)?;
         let torn_or =
             |what| if has_empty_sector(&frame, self.offset + FRAME) { Fault::Torn } else { Fault::Damaged(what) };
         let Some(Ok(record)) = frame.get(..bytes as usize).map(Record::decode) else {
-            return Ok(Err(torn_or("a record is no protobuf")));
+            return Ok(Err(torn_or("record is not valid protobuf")));
         };
         let kind = match record.kind {
             1 => Some(Kind::Metadata),
@@ -136,18 +136,18 @@ impl Segment {
             3 => Some(Kind::State),
             4 => None,
             5 => Some(Kind::Snapshot),
-            _ => return Ok(Err(torn_or("a record is of no known kind"))),
+            _ => return Ok(Err(torn_or("unknown record type"))),
         };
         if kind.is_some() {
             let crc = crc32c::extend(self.crc, &record.data);
             if record.crc != crc {
-                return Ok(Err(torn_or("a record does not fit its sum")));
+                return Ok(Err(torn_or("record CRC mismatch")));
             }
             self.crc = crc;
         } else {
             // A chain begins with the first segment that is still there.
             if self.crc != 0 && record.crc != self.crc {
-                return Ok(Err(Fault::Damaged("it does not go on where the segment before it ends")));
+                return Ok(Err(Fault::Damaged("CRC does not match the previous WAL segment")));
             }
             self.crc = record.crc;
         }
@@ -159,7 +159,7 @@ impl Segment {
     /// What the newest segment ends in: order, a torn record, or damage with intact records behind it.
     fn end(&mut self) -> io::Result<Step<'_>> {
         if self.size - self.offset > LONGEST_REST_BYTES {
-            return Ok(Step::Damaged("more than 1 GiB stands behind the last record"));
+            return Ok(Step::Damaged("more than 1 GiB follows the last record"));
         }
         self.file.seek(SeekFrom::Start(self.offset))?;
         let mut rest = Vec::new();
@@ -186,7 +186,7 @@ impl Segment {
             return Ok(Step::End);
         }
         if has_intact_records(&rest) {
-            return Ok(Step::Damaged("a record is not whole, and intact records stand behind it"));
+            return Ok(Step::Damaged("truncated record is followed by valid records"));
         }
         Ok(Step::Torn { lost_bytes })
     }
