@@ -3,12 +3,16 @@
 //! Each is idempotent: done twice, or found done, it changes nothing more. What destroys carries
 //! [`Evidence`], which only [`crate::safety`] can make.
 
+mod message;
+
+pub use crate::kind::Kind;
+
+use crate::code::Code;
 use crate::id::{ArchiveId, Epoch, MemberId, NodeId, Revision};
 use crate::lineage::{Lineage, LineageState, Source};
 use crate::memory::{Identity, Phase, Place, Recall, State};
 use crate::observe::{Gate, Version};
 use crate::safety::{Death, Evidence, Obsolete};
-use std::fmt;
 use std::net::SocketAddr;
 
 /// Whether etcd founds its cluster or joins one; it looks only when its data directory is empty.
@@ -193,34 +197,19 @@ pub enum Refusal {
     DataMismatch(String),
 }
 
-/// The kinds of act, for backing off and for counting.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[expect(missing_docs, reason = "each is the kind of the act of that name")]
-pub enum Kind {
-    Identify,
-    Remember,
-    Recall,
-    Interview,
-    WriteLineage,
-    Restore,
-    Start,
-    Stop,
-    Quarantine,
-    MarkRestored,
-    AddLearner,
-    Promote,
-    Remove,
-    Disarm,
-    Import,
-    Compact,
-    Defragment,
-    LiftAlarm,
-    Archive,
-    Conserve,
-    ReadBack,
-    Prune,
-    Drill,
-    Refuse,
+impl Refusal {
+    /// Returns the stable reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::OtherLineage { .. } => Code::LineageMismatch,
+            Self::NewerData(_) => Code::DataTooNew,
+            Self::ForeignOwner(_) => Code::DataDirWrongOwner,
+            Self::ForeignStore(_) => Code::StoreOwnerMismatch,
+            Self::StoreNotShared(_) => Code::StoreNotShared,
+            Self::DataMismatch(_) => Code::DataMismatch,
+        }
+    }
 }
 
 impl Action {
@@ -281,164 +270,6 @@ impl Action {
                 Phase::Joining | Phase::Member | Phase::Sealed => false,
             },
             _ => false,
-        }
-    }
-}
-
-impl fmt::Display for Action {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Identify(identity) => write!(f, "become node {}", identity.node),
-            Self::Remember(state) => remember(f, state),
-            Self::Recall(recall) => match &recall.lineage {
-                Some(lineage) => {
-                    let Lineage { epoch, state, seq, .. } = lineage;
-                    write!(f, "note on the disk: epoch {epoch} is {state} (seq {seq}), and what the others said")
-                }
-                None => f.write_str("note on the disk what the others said"),
-            },
-            Self::Interview { start } => write!(f, "ask the other members what they know of this disk, start {start}"),
-            Self::WriteLineage { lineage, .. } => write_lineage(f, lineage),
-            Self::Restore { source, launch } => write!(
-                f,
-                "restore archive {} (revision {}, raised by {}) for epoch {}",
-                source.archive, source.revision, source.bump, launch.place.epoch
-            ),
-            Self::Start(launch) => {
-                let Place { member, epoch, .. } = launch.place;
-                write!(f, "start etcd as {}, member {member}", launch.name)?;
-                // Epoch 0: a cluster that has no lineage yet.
-                if epoch > Epoch(0) {
-                    write!(f, " of epoch {epoch}")?;
-                }
-                write!(f, ", {}", launch.gate)
-            }
-            Self::Stop { why } => write!(f, "stop etcd: {why}"),
-            Self::Quarantine(evidence) => write!(f, "move the data into quarantine: {evidence}"),
-            Self::MarkRestored { archive } => {
-                write!(f, "mark the restore of archive {archive} and drop the volatile keys")
-            }
-            Self::AddLearner { node, peer_url } => write!(f, "add node {node} at {peer_url} as a learner"),
-            Self::Promote { member } => write!(f, "give learner {member} its vote: it has caught up"),
-            Self::Remove(evidence) => write!(f, "remove member {}: {evidence}", evidence.subject().member),
-            Self::Disarm => f.write_str("take etcd's alarm back: all members hold the same again"),
-            Self::Import => f.write_str("take over the newest backup of the program before, and verify it"),
-            Self::Compact { to } => {
-                write!(f, "drop history up to revision {to}: etcd is out of space, and takes no writes")
-            }
-            Self::Defragment { member, url, heir } => {
-                write!(f, "defragment the database of member {member} at {url}")?;
-                heir.map_or(Ok(()), |heir| write!(f, ", when {heir} leads in its place"))
-            }
-            Self::LiftAlarm { members } => {
-                write!(f, "take etcd's alarm over its quota back, of those that are well below it: {}", list(members))
-            }
-            Self::Archive => f.write_str("take a full archive, and verify it"),
-            Self::Conserve => f.write_str("make an archive of all that this sealed disk holds, and verify it"),
-            Self::ReadBack { archive } => {
-                write!(f, "read archive {archive} back: it leads further than all that were verified")
-            }
-            Self::Prune => f.write_str("delete the backups that no rule keeps"),
-            Self::Drill { archive } => {
-                write!(
-                    f,
-                    "restore archive {archive} for practice, with all changes since, and compare it with the cluster"
-                )
-            }
-            Self::Refuse { why } => write!(f, "refuse to run: {why}"),
-        }
-    }
-}
-
-fn remember(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
-    let part = match (state.phase, state.vows.last()) {
-        (Phase::Abandoned, _) => {
-            let because = state.because.as_deref().unwrap_or("for a reason that was not written down");
-            return write!(f, "give this disk's identity up: {because}");
-        }
-        (Phase::Empty, Some(vow)) => {
-            return write!(f, "vow to found a cluster with nodes {}, round {}", list(&vow.founders), vow.round);
-        }
-        (Phase::Empty, None) => "empty",
-        (Phase::Founding, _) if !state.ran && state.start == 0 => {
-            let epoch = state.place.map_or(Epoch(0), |place| place.epoch);
-            return write!(f, "promise on the disk to found epoch {epoch}");
-        }
-        (Phase::Founding, _) if state.ran => "etcd is about to run as a founder",
-        (Phase::Founding, _) => "a founder",
-        (Phase::Joining, _) => "a newcomer",
-        (Phase::Member, _) => "a member",
-        (Phase::Sealed, _) => "sealed",
-    };
-    write!(f, "note on the disk: {part}")?;
-    if let Some(place) = state.place.filter(|place| place.epoch != Epoch(0)) {
-        write!(f, " of epoch {}", place.epoch)?;
-    }
-    if state.start > 0 { write!(f, ", start {}", state.start) } else { Ok(()) }
-}
-
-fn write_lineage(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt::Result {
-    let Lineage { epoch, state, seq, claim, members, .. } = lineage;
-    if *state == LineageState::Forming {
-        let founders = list(claim.founders.iter().map(|founder| founder.node));
-        return write!(
-            f,
-            "claim epoch {epoch} ({}) for nodes {founders}, seq {seq}: {}",
-            claim.kind,
-            claim.evidence.join("; ")
-        );
-    }
-    if let Some(ending) = &lineage.ending {
-        return write!(f, "write that epoch {epoch} is {state}, seq {seq}: {ending}");
-    }
-    write!(
-        f,
-        "write that epoch {epoch} is {state}, seq {seq}, with members {}",
-        list(members.iter().map(|member| member.member))
-    )
-}
-
-/// Things, with commas between them, or "none".
-fn list<T: fmt::Display>(things: impl IntoIterator<Item = T>) -> String {
-    let texts: Vec<String> = things.into_iter().map(|thing| thing.to_string()).collect();
-    if texts.is_empty() { "none".to_owned() } else { texts.join(", ") }
-}
-
-impl fmt::Display for StopReason {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Fenced { ours, known } if ours == known => write!(f, "another claim of epoch {known} is known"),
-            Self::Fenced { ours, known } => write!(f, "it runs in epoch {ours}, and epoch {known} is known"),
-            Self::Abandoned => f.write_str("this disk gave its identity up"),
-            Self::Reopen => f.write_str("its epoch is live, so it starts again for clients"),
-            Self::Shutdown => f.write_str("this process was told to stop"),
-            Self::Differs => {
-                f.write_str("it leads, and a majority of the others agrees on something else than it holds")
-            }
-            Self::Republish => {
-                f.write_str("the learner missed its publish acknowledgement; a restart is quicker than etcd's retry")
-            }
-            Self::Hung => f.write_str("etcd is hung, and all other voters are healthy"),
-            Self::Sealing(epoch) => write!(f, "epoch {epoch} is to end, by order"),
-            Self::Cloned(addr) => write!(f, "another machine, at {addr}, runs a copy of this disk"),
-        }
-    }
-}
-
-impl fmt::Display for Refusal {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::OtherLineage { disk, store } => {
-                write!(
-                    f,
-                    "the data directory belongs to lineage {disk}, the store to lineage {store}; nothing was touched"
-                )
-            }
-            Self::NewerData(what) => write!(f, "the data was written by a newer etcd: {what}; install that version"),
-            Self::ForeignOwner(what) => write!(f, "the data directory belongs to somebody else: {what}"),
-            Self::ForeignStore(what) => write!(f, "the store belongs to another cluster: {what}"),
-            Self::StoreNotShared(what) => write!(f, "the nodes do not share one store: {what}"),
-            Self::DataMismatch(what) => write!(f, "the data is not this node's: {what}; nothing was touched"),
         }
     }
 }

@@ -4,6 +4,7 @@
 //! an hour, may not list a new one for minutes, and omits other accounts and regions. So absence counts only in the
 //! recorded account and region, and only once eventual consistency is ruled out.
 
+use crate::code::Code;
 use crate::lineage::{LaunchInfo, Recorded};
 use crate::observe::World;
 use crate::safety;
@@ -129,45 +130,64 @@ fn member_on<'a>(world: &'a World, id: &str) -> Option<&'a Recorded> {
 /// Explains, one line per unreachable member, why EC2 does not prove it gone.
 #[must_use]
 pub fn explain(world: &World) -> Vec<String> {
+    waits(world).into_iter().map(|(_, message)| message).collect()
+}
+
+/// Returns the lines of [`explain`] with their reason codes.
+#[must_use]
+pub fn waits(world: &World) -> Vec<(Code, String)> {
     let doubted = safety::doubted_machines(world);
     let line = |member: &Recorded| {
         let id = member.instance.as_ref()?;
-        let why = if doubted.contains(id) {
+        let (code, why) = if doubted.contains(id) {
             describe(world, id, member)?
         } else if member.mounted && world.ended.contains_key(id) && safety::gone_since(world, member).is_none() {
-            "is terminated, but its data volume may have survived; waiting 5 minutes for it to be reattached".to_owned()
+            let why = "is terminated, but its data volume may have survived; waiting 5 minutes for it to be reattached";
+            (Code::VolumeReattachPending, why.to_owned())
         } else {
             return None;
         };
-        Some(format!("member {}: instance {id} {why}", member.member))
+        Some((code, format!("member {}: instance {id} {why}", member.member)))
     };
     world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter_map(line).collect()
 }
 
-fn describe(world: &World, id: &str, member: &Recorded) -> Option<String> {
+fn describe(world: &World, id: &str, member: &Recorded) -> Option<(Code, String)> {
     if let Some(error) = &world.cloud.error {
-        return Some(format!("cannot be checked: {error}"));
+        return Some((Code::InstanceLookupFailed, format!("cannot be checked: {error}")));
     }
     let has_quorum = world.serves() || world.words().any(|(_, word)| word.serves());
     let command = if has_quorum { "members remove" } else { "recover --lost" };
     let next = format!("If it is permanently gone: `e2d {command} {}`", member.member);
     Some(match world.cloud.unproved.get(id)? {
-        Unproved::Listed(InstanceState::Running) => {
+        Unproved::Listed(InstanceState::Running) => (
+            Code::InstanceUnreachable,
             "is running, but its e2d is unreachable. Check the service and the security group, or terminate it"
-                .to_owned()
-        }
-        Unproved::Listed(InstanceState::Other(state)) if state.starts_with("stop") => {
-            format!("is {state} and can return with its data. Start it or terminate it")
-        }
-        Unproved::Listed(state) => format!("is {state}; waiting for it to be running or terminated"),
-        Unproved::Unlisted { since } => format!(
-            "is not listed by EC2, which can lag behind a launch; it counts as terminated in {} s",
-            ABSENT_FOR.saturating_sub(world.now.since(*since)).as_secs()
+                .to_owned(),
         ),
-        Unproved::NoLaunchInfo => format!("is not listed by EC2, and its account and region were not recorded. {next}"),
-        Unproved::Elsewhere { recorded, own } => format!(
-            "ran in account {}, region {}, but this node is in account {}, region {}. {next}",
-            recorded.account, recorded.region, own.account, own.region
+        Unproved::Listed(InstanceState::Other(state)) if state.starts_with("stop") => {
+            (Code::InstanceStopped, format!("is {state} and can return with its data. Start it or terminate it"))
+        }
+        Unproved::Listed(state) => {
+            (Code::InstanceStatePending, format!("is {state}; waiting for it to be running or terminated"))
+        }
+        Unproved::Unlisted { since } => (
+            Code::InstanceStatePending,
+            format!(
+                "is not listed by EC2, which can lag behind a launch; it counts as terminated in {} s",
+                ABSENT_FOR.saturating_sub(world.now.since(*since)).as_secs()
+            ),
+        ),
+        Unproved::NoLaunchInfo => (
+            Code::InstanceUnverifiable,
+            format!("is not listed by EC2, and its account and region were not recorded. {next}"),
+        ),
+        Unproved::Elsewhere { recorded, own } => (
+            Code::InstanceUnverifiable,
+            format!(
+                "ran in account {}, region {}, but this node is in account {}, region {}. {next}",
+                recorded.account, recorded.region, own.account, own.region
+            ),
         ),
     })
 }

@@ -41,10 +41,14 @@ pub struct Ending {
 impl fmt::Display for Ending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.next {
-            Next::Rest => write!(f, "{} paused it", self.by),
-            Next::GoOn => write!(f, "{} lets it go on from the newest that is left", self.by),
+            Next::Rest => write!(f, "paused by {}", self.by),
+            Next::GoOn => write!(f, "{} requested a resume from the latest surviving data", self.by),
             Next::Restore(source) => {
-                write!(f, "{} has it go on from archive {}, revision {}", self.by, source.archive, source.revision)
+                write!(
+                    f,
+                    "{} requested a restore of snapshot {} at revision {}",
+                    self.by, source.archive, source.revision
+                )
             }
         }
     }

@@ -49,10 +49,10 @@ impl Order {
         let order: Self = memory::decode(bytes)?;
         let malformed = |what: &str| Err(memory::DecodeError::Malformed(what.to_owned()));
         if order.reason.chars().count() > MAX_REASON || order.reason.chars().any(char::is_control) {
-            return malformed("a reason that nobody could have given");
+            return malformed("the hold reason is too long or contains control characters");
         }
         if Duration::from_millis(order.millis) > LONGEST {
-            return malformed("a hold of more than a year");
+            return malformed("the hold is longer than a year");
         }
         Ok(order)
     }

@@ -6,12 +6,14 @@
 
 pub mod action;
 pub mod cloud;
+pub mod code;
 pub mod ending;
 pub mod growth;
 pub mod hold;
 pub mod id;
 pub mod ingest;
 pub mod interview;
+mod kind;
 pub mod lifecycle;
 pub mod lineage;
 pub mod memory;

@@ -3,6 +3,7 @@
 //! An instance refresh terminates the next instance as soon as a launch hook is completed, and may terminate several
 //! at once. Both answers here keep a quorum in that case. A terminating instance never waits for its own replacement.
 
+use crate::code::Code;
 use crate::ending::Next;
 use crate::id::NodeId;
 use crate::lineage::{LineageState, Recorded};
@@ -44,6 +45,18 @@ pub enum Delay {
     Turn(NodeId),
     /// Another member is being replaced.
     Replacement,
+}
+
+impl Delay {
+    /// Returns the stable reason code.
+    #[must_use]
+    pub fn code(self) -> Code {
+        match self {
+            Self::FirstSnapshot => Code::FirstSnapshotPending,
+            Self::Announcing | Self::Turn(_) => Code::TerminationQueued,
+            Self::Replacement => Code::ReplacementPending,
+        }
+    }
 }
 
 impl fmt::Display for Delay {

@@ -4,6 +4,7 @@
 //! that no two writes are ever equal. Copies of it travel by gossip; the higher `seq` is the newer.
 //! When it may be changed is decided in [`crate::plan`]; here is what it says and how it is written.
 
+use crate::code::Code;
 use crate::ending::Ending;
 use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::raftid;
@@ -29,6 +30,19 @@ pub enum LineageState {
     Pausing,
     /// No member runs; the pinned archive holds everything.
     Paused,
+}
+
+impl LineageState {
+    /// Returns the reason code for a wait or refusal caused by this state.
+    #[must_use]
+    pub fn code(self) -> Code {
+        match self {
+            Self::Forming => Code::EpochForming,
+            Self::Live => Code::EpochLive,
+            Self::Pausing => Code::Pausing,
+            Self::Paused => Code::Paused,
+        }
+    }
 }
 
 impl fmt::Display for LineageState {
@@ -224,16 +238,16 @@ pub struct Lineage {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// Larger than [`MAX_SIZE_BYTES`].
-    #[error("the lineage object has {0} bytes, more than {MAX_SIZE_BYTES}")]
+    #[error("the lineage object is too large: {0} bytes (limit {MAX_SIZE_BYTES})")]
     TooLarge(usize),
     /// Not JSON, or not this JSON.
-    #[error("the lineage object cannot be read: {0}")]
+    #[error("cannot parse the lineage object: {0}")]
     Malformed(String),
     /// Written by a newer e2d.
-    #[error("the lineage object has format {0}; this e2d reads format {FORMAT}: upgrade it")]
+    #[error("the lineage object has format {0}, but this version supports format {FORMAT}; upgrade e2d")]
     UnknownFormat(u32),
     /// Its parts contradict one another.
-    #[error("the lineage object contradicts itself: {0}")]
+    #[error("the lineage object is inconsistent: {0}")]
     Inconsistent(&'static str),
 }
 
@@ -374,20 +388,20 @@ impl Lineage {
     fn check(&self, cluster_id: ClusterId) -> Result<(), DecodeError> {
         let wrong = |what| Err(DecodeError::Inconsistent(what));
         if self.epoch == Epoch(0) || self.seq == 0 {
-            return wrong("epoch and seq begin with 1");
+            return wrong("`epoch` and `seq` must be at least 1");
         }
         if self.claim.founders.is_empty() && self.claim.adopted.is_none() {
-            return wrong("a claim without founders");
+            return wrong("`claim.founders` is empty");
         }
         if self.cluster_id() != cluster_id {
-            return wrong("the cluster id does not follow from the founders");
+            return wrong("`cluster_id` does not match `claim.founders`");
         }
         if self.state == LineageState::Paused && self.pinned.is_none() {
-            return wrong("paused with no archive pinned");
+            return wrong("the state is paused, but `pinned` is not set");
         }
         let has_data = !matches!(self.claim.kind, ClaimKind::Birth | ClaimKind::Adopt);
         if has_data && self.claim.source.is_none() {
-            return wrong("a claim that restores, with no source");
+            return wrong("`claim.source` is required for a restore or import");
         }
         Ok(())
     }

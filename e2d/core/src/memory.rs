@@ -165,13 +165,13 @@ impl Recall {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// Larger than [`MAX_SIZE_BYTES`].
-    #[error("{0} bytes, more than {MAX_SIZE_BYTES}")]
+    #[error("too large: {0} bytes (limit {MAX_SIZE_BYTES})")]
     TooLarge(usize),
     /// Damaged.
     #[error("damaged: {0}")]
     Malformed(String),
     /// Written by a newer e2d.
-    #[error("format {0}; this e2d reads format {FORMAT}: upgrade it")]
+    #[error("unsupported format {0} (this version supports format {FORMAT}); upgrade e2d")]
     UnknownFormat(u32),
 }
 

@@ -4,6 +4,7 @@
 //! endanger is refused with the reason (S4, S5, S21). A hold does not stop what a person orders.
 
 use crate::action::Action;
+use crate::code::Code;
 use crate::ending::{Ending, MAX_BY, Next};
 use crate::id::{ArchiveId, Epoch, MemberId, Nonce, Revision};
 use crate::lineage::{Lineage, LineageState, Recorded, Source};
@@ -25,29 +26,30 @@ pub enum Refused {
         leader: Option<(MemberId, String)>,
     },
     /// etcd does not list it.
-    #[error("{0} is no member of this cluster")]
+    #[error("{0} is not a member of this cluster")]
     NoMember(MemberId),
     /// Nobody could ever take over.
-    #[error("this cluster has no other voter, so nobody else could lead it")]
+    #[error("cannot transfer leadership: this cluster has no other voter")]
     NoHeir,
     /// There are other voters, and etcd hears none of them at this moment: asked again, it may.
-    #[error("no other voter is heard by etcd at this moment, so none can take over")]
+    #[error("cannot transfer leadership: no other voter is reachable")]
     HeirsAway,
     /// There is nowhere to put it.
-    #[error("this node has no store: give all nodes one by --snapshot-url, and start them again")]
+    #[error("no backup store is configured; set --snapshot-url on all nodes and restart them")]
     NoStore,
     /// The store does not show this cluster's epoch as the current one (S16).
-    #[error("the store does not show this cluster's epoch as the current one, and is left alone")]
+    #[error("the current epoch in the backup store is not this cluster's; refusing to write to it")]
     NotCurrent,
     /// What is ordered of a whole cluster rests on what the store holds now.
-    #[error("the store is being looked at: ask again in a moment")]
+    #[error("the backup store is still being read; retry in a moment")]
     NotLooked,
     /// There is nothing to recover.
-    #[error("the cluster serves, so that there is nothing to recover")]
+    #[error("the cluster has quorum; there is nothing to recover")]
     Serves,
     /// A pause needs a quorum.
     #[error(
-        "the cluster has no quorum, and what it acknowledged last may be out of reach: it cannot be paused, only recovered"
+        "cannot pause without quorum, because the latest writes may be unreachable; start the missing \
+                 members or run `e2d recover`"
     )]
     NoQuorum,
     /// The epoch does not stand where this can be ordered.
@@ -59,23 +61,47 @@ pub enum Refused {
         state: LineageState,
     },
     /// No such archive is known here.
-    #[error("archive {0} is not in the store, as far as this node sees, or cannot be opened here")]
+    #[error("snapshot {0} is not in the backup store, or this node cannot open it; see `e2d snapshot list`")]
     NoArchive(ArchiveId),
     /// Members that may yet come back with what others lack.
-    #[error("not proved gone, and not here: {}; if they are gone for good, say so by --lost MEMBER", .0.join(", "))]
+    #[error("members are unreachable but not confirmed lost: {}; if they are permanently lost, pass --lost \
+                 MEMBER for each", .0.join(", "))]
     Missing(Vec<String>),
     /// The same, where the store shows no object yet that would stop them.
-    #[error("not proved gone, and not here: {}; where they run, they do not know this store and go on: start an empty machine at the address of each", .0.join(", "))]
+    #[error("members are unreachable but not confirmed lost: {}; they do not use this backup store and cannot \
+                 be fenced, so start an empty node at the address of each", .0.join(", "))]
     Unreached(Vec<String>),
     /// What the plan would wait for as well.
     #[error("{0}")]
     Unsafe(Reason),
 }
 
+impl Refused {
+    /// Returns the stable reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::NotLeading { leader: Some(_) } => Code::NotLeader,
+            Self::NotLeading { leader: None } => Code::NoLeader,
+            Self::NoMember(_) => Code::MemberNotFound,
+            Self::NoHeir | Self::HeirsAway => Code::NoTransferTarget,
+            Self::NoStore => Code::StoreNotConfigured,
+            Self::NotCurrent => Code::LineageMismatch,
+            Self::NotLooked => Code::StorePending,
+            Self::Serves => Code::RecoveryNotNeeded,
+            Self::NoQuorum => Code::QuorumLost,
+            Self::Stands { state, .. } => state.code(),
+            Self::NoArchive(_) => Code::SnapshotNotFound,
+            Self::Missing(_) | Self::Unreached(_) => Code::MemberLossUnconfirmed,
+            Self::Unsafe(reason) => reason.code(),
+        }
+    }
+}
+
 fn elsewhere(leader: Option<&(MemberId, String)>) -> String {
     match leader {
-        Some((member, name)) => format!("another member leads, and its node does this: {name}, member {member}"),
-        None => "no leader is known here: the cluster has no quorum, or elects".to_owned(),
+        Some((member, name)) => format!("this node is not the leader; run the command on {name} (member {member})"),
+        None => "no leader: the cluster has lost quorum or is holding an election".to_owned(),
     }
 }
 
@@ -119,7 +145,7 @@ pub fn archive(world: &World) -> Result<(), Refused> {
         return Err(Refused::NoStore);
     }
     lead(world)?;
-    let trouble = world.trouble.as_ref().map(|seen| Reason::StoreTrouble(seen.value.to_string()));
+    let trouble = world.trouble.as_ref().map(|seen| Reason::from(&seen.value));
     let view = world.store_view().ok_or_else(|| Refused::Unsafe(trouble.unwrap_or(Reason::StoreNotSeen)))?;
     let ours = world.state.place.map(|place| (place.lineage, place.claim));
     let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));

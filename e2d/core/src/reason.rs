@@ -1,308 +1,313 @@
-//! Why a node waits, in words that a person can act on (S21).
+//! Why a decision waits (S21). Each reason has a stable code and a message with its values.
+
+mod classify;
+mod message;
 
 use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Revision};
 use crate::lineage::LineageState;
-use crate::observe::ClosedArchive;
+use crate::observe::{ClosedArchive, Trouble};
 use crate::word::Space;
-use std::fmt;
 use std::time::Duration;
 
-/// What is said of a witness that may be a copy.
-const AWAY: &str = "answered from another machine than its own, and may be a copy";
-
-/// Why nothing is done about something.
+/// The condition that blocks a decision.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// Our keyspace is not that of a majority of the members; nobody's may be.
+    /// The local keyspace hash matches no majority of the voters.
     MembersDiffer,
-    /// etcd's own checks found a difference, and who differs is not known yet.
+    /// etcd raised the CORRUPT alarm, and the hashes have not all matched since.
     AlarmRaised,
-    /// The data directory was not looked at yet.
+    /// The data directory has not been inspected yet.
     DataNotSeen,
-    /// The data directory cannot be looked at.
+    /// The data directory cannot be inspected.
     DataUnseen(String),
-    /// etcd's data cannot be read, and nobody could re-seed this node.
+    /// The local data is unreadable, and there is no quorum to resync from.
     DataUnreadable(String),
-    /// The data that was taken over is of another etcd cluster than the lineage that is known.
+    /// The adopted data belongs to another cluster than the lineage.
     OtherClusterKnown {
         /// The cluster of the data.
         disk: ClusterId,
         /// The cluster of the lineage.
         known: ClusterId,
     },
-    /// There is data in the directory of a node that has none.
+    /// An empty node's data directory holds etcd data.
     UnexpectedData,
-    /// The store did not tell anything yet.
+    /// The backup store has not been read yet.
     StoreNotSeen,
-    /// The store cannot be used; the text says how.
+    /// The backup store is malformed.
     StoreTrouble(String),
-    /// Backups without a lineage: only a person knows whether their cluster is dead.
+    /// The backup store does not respond.
+    StoreUnreachable(String),
+    /// The backup store denied access.
+    StoreDenied(String),
+    /// The backup store belongs to a cluster with another gossip key.
+    StoreForeign(String),
+    /// The store has backups but no lineage object, so their cluster may still be running.
     BackupsWithoutLineage,
-    /// Backups of another program, and nobody has said that their cluster is gone.
+    /// The store has backups from another tool, and no import was requested.
     OldBackups,
-    /// Fewer empty nodes than a birth needs.
+    /// Too few nodes are available.
     NodesMissing {
-        /// How many are here, this one included.
+        /// Available nodes, including this one.
         present: usize,
-        /// How many are needed.
+        /// Required nodes.
         needed: usize,
     },
-    /// Nodes that are seen, but have not said anything about themselves.
+    /// Reachable nodes that have not published their state.
     WordsMissing(Vec<NodeId>),
-    /// A visible node has data or knows a lineage, so this is no birth.
+    /// A reachable node has data or knows a lineage.
     SomebodyHasData(NodeId),
-    /// A lineage is known, but the store shows none: never a birth.
+    /// A lineage is known, but its object is missing from the store.
     LineageVanished,
-    /// Another node is about to do it.
+    /// Another node takes the next step.
     AnothersTurn(NodeId),
-    /// Founders that have not promised yet.
+    /// Initial members that have not confirmed the bootstrap.
     FoundersMissing(Vec<NodeId>),
-    /// The leader's node is away, while its etcd leads on.
+    /// The etcd leader is running, but its e2d is down.
     LeaderUnattended {
-        /// The member that leads.
+        /// The leader.
         leader: MemberId,
         /// Its node.
         node: NodeId,
     },
-    /// The store shows another lineage than the one that lives here.
+    /// The store belongs to another lineage.
     OtherLineageStored {
-        /// The one that lives here.
+        /// This cluster's lineage.
         ours: LineageId,
-        /// The one that the store shows.
+        /// The store's lineage.
         theirs: LineageId,
     },
-    /// A birth by vows names this disk, whose last vow was to another.
+    /// A bootstrap includes this node, which has since voted for another.
     VowedToOthers,
-    /// No set of the empty nodes that are here fits the vows that they have made.
+    /// No set of available nodes is compatible with their bootstrap votes.
     VowsConflict,
-    /// The claim is not in this node's own view of the store yet.
+    /// This node's read of the store does not show the claim yet.
     ClaimNotInStore,
-    /// Somebody else's store shows another lineage than ours.
+    /// A peer sees a lineage in its store that this node does not.
     StoreNotShared {
-        /// The node that sees another lineage.
+        /// The peer.
         node: NodeId,
         /// The lineage it sees.
         theirs: LineageId,
     },
-    /// Somebody else does not find the lineage that our store shows in its own.
+    /// This node sees a lineage in its store that a peer does not.
     StoreNotSharedBy {
-        /// The node that does not find it.
+        /// The peer.
         node: NodeId,
         /// The lineage.
         ours: LineageId,
     },
-    /// A claim of others is under way.
+    /// Other nodes are forming an epoch.
     ClaimUnderWay {
-        /// The epoch that forms.
+        /// The epoch.
         epoch: Epoch,
-        /// How long it may still take before it is replaced.
+        /// Time until a stalled claim is replaced.
         patience: Duration,
     },
-    /// Recorded members of which nobody proved that they are gone.
+    /// Recorded members that are not confirmed lost.
     NotProvedGone(Vec<String>),
-    /// A node holds data of the epoch that would end.
+    /// A node still has data of the epoch that would end.
     EpochHasData(NodeId),
-    /// There is no archive to restore.
+    /// There is no snapshot to restore.
     NoArchive,
-    /// A majority is proved lost, and will be given up.
+    /// A majority is confirmed lost, and automatic recovery is scheduled.
     MajorityLost {
-        /// In how long.
+        /// Time until recovery starts.
         remaining: Duration,
     },
-    /// The epoch ends, and another node stops its etcd before this one, which leads.
+    /// The epoch is ending, and this follower stops before the local leader.
     StopsFirst(NodeId),
-    /// An archive that an order rests on is not in the store any more.
+    /// A snapshot that an operator request needs is no longer in the store.
     ArchiveMissing(ArchiveId),
-    /// Another node makes the last archive of the epoch.
+    /// Another node takes the epoch's final snapshot.
     Keeps(NodeId),
-    /// The epoch was paused, and nobody has ordered what follows.
+    /// The cluster is paused.
     Paused {
-        /// Which.
+        /// The paused epoch.
         epoch: Epoch,
         /// Who paused it.
         by: String,
     },
-    /// A member was said to be lost, and may run on until it reads that its epoch is over.
+    /// A member declared lost may run until it reads that its epoch has ended.
     LostMayLive {
-        /// For how much longer.
+        /// Time left to wait.
         remaining: Duration,
     },
-    /// A lineage object that is lost may be written again by a cluster that lives.
+    /// A running cluster may still rewrite the missing lineage object.
     MayBeRewritten {
-        /// For how much longer.
+        /// Time left to wait.
         remaining: Duration,
     },
-    /// The store has nothing of the lineage that is to be gone on with.
+    /// The store has no backups of the lineage given by `--lineage`.
     NothingToFollow(LineageId),
-    /// The newest archive cannot be opened on this node.
+    /// This node cannot open the latest snapshot.
     ArchiveClosed(ClosedArchive),
-    /// The lineage stands where this needs a person.
+    /// The epoch's state does not allow the next step.
     LineageStands {
         /// The epoch.
         epoch: Epoch,
-        /// Where it stands.
+        /// Its state.
         state: LineageState,
     },
-    /// A newer epoch is known, and is not live yet: the data is kept.
+    /// A newer epoch is not live yet, so the local data is kept.
     NewerEpochForms(Epoch),
-    /// A member knows a newer epoch, of which this node has no copy yet.
+    /// A peer knows a newer epoch.
     NewerEpochKnown {
-        /// Who knows it.
+        /// The peer.
         witness: NodeId,
-        /// Which epoch.
+        /// The epoch.
         epoch: Epoch,
-        /// Where it stands, as far as the witness knows.
+        /// Its state according to the peer.
         state: LineageState,
     },
-    /// This node's look at the store shows an older lineage than the one that is known.
+    /// The last read of the store returned an outdated lineage object.
     StoreLags {
-        /// The `seq` that the store showed.
+        /// The `seq` that was read.
         stored: u64,
-        /// The `seq` that is known.
+        /// The latest known `seq`.
         known: u64,
     },
-    /// Two claims of one epoch met.
+    /// Two different claims exist for one epoch.
     ClaimsConflict(Epoch),
-    /// Members that did not answer before the start.
+    /// Too few members have answered the startup check.
     AnswersMissing {
-        /// Who did not answer.
+        /// Nodes that have not answered.
         silent: Vec<NodeId>,
-        /// Who answered from elsewhere than where it belongs.
+        /// Nodes that answered from an unexpected address.
         away: Vec<NodeId>,
-        /// How many answers are needed, our own included.
+        /// Required answers, including this node's.
         needed: usize,
     },
-    /// The disk is older than what others heard of it, and nobody could re-seed it.
+    /// The disk was rolled back, and there is no quorum to resync from.
     DiskWentBack {
-        /// Who heard more.
+        /// The node that saw newer data.
         witness: NodeId,
     },
-    /// Another machine speaks with this disk's id.
+    /// The machine at this address uses this node's identity.
     Cloned(String),
-    /// The disk's member belongs on another machine, at this URL, so this may be a copy of it.
+    /// The member belongs at this URL on another machine, so the disk may be a copy.
     Elsewhere(String),
-    /// An archive that was taken from this disk holds more than the disk does now, and nobody serves without it.
+    /// A snapshot is newer than the disk, and there is no quorum to resync from.
     ArchiveIsAhead {
-        /// Which.
+        /// The snapshot.
         archive: ArchiveId,
-        /// The raft index that it holds.
+        /// The snapshot's raft index.
         further: u64,
-        /// The raft index of the disk.
+        /// The disk's raft index.
         index: u64,
     },
-    /// The cluster removed this member, and nobody is seen to serve without it.
+    /// This member was removed, and no other member is serving.
     RemovedAndAlone(MemberId),
-    /// No member of the cluster offers a seat.
+    /// The leader has not added this node as a learner.
     NoInvitation,
-    /// The cluster has all the members it is to have.
+    /// All member slots are taken.
     NoSeat {
-        /// How many members there are.
+        /// The number of members.
         members: usize,
     },
-    /// etcd does not answer, or has no quorum.
+    /// etcd has no quorum or does not respond.
     NoQuorum,
-    /// etcd's authentication is enabled, and it tells e2d nothing.
+    /// etcd authentication is enabled.
     EtcdLocked,
-    /// etcd runs here as a learner.
+    /// The local member is a learner.
     StillLearner,
-    /// Etcd starts, or stops.
+    /// etcd is starting or stopping.
     Settling,
-    /// This process was told to stop, and etcd has stopped.
+    /// e2d is shutting down, and etcd has stopped.
     Stopping,
-    /// The members that restored differ from one another.
+    /// Restored members have different keyspace hashes.
     HashesDiffer,
-    /// Not all that should run gated do.
+    /// Too few restored members are running.
     GatedMissing {
-        /// How many run.
+        /// Running members.
         present: usize,
-        /// How many are needed.
+        /// Required members.
         needed: usize,
     },
-    /// Another founder reopens first.
+    /// Another initial member restarts for clients first.
     OthersReopen,
-    /// A member is silent, and its death is not proved.
+    /// A member is unreachable but not confirmed dead.
     DeathNotProved {
-        /// Which member.
+        /// The member.
         member: MemberId,
-        /// What is missing.
+        /// The missing evidence.
         missing: String,
     },
-    /// The member that an operator calls gone is alive.
+    /// The member that an operator wants removed is running.
     Alive(MemberId),
-    /// Removing or promoting would leave too few that can commit.
+    /// A change would leave too few healthy voters.
     QuorumAtRisk {
-        /// Which member.
+        /// The member to change.
         member: MemberId,
-        /// How many would be there.
+        /// Healthy voters afterwards.
         present: usize,
-        /// Of how many.
+        /// All voters afterwards.
         voters: usize,
     },
-    /// The lineage object's record would not cover the voters any more, and the store is away.
+    /// After a change, a majority could form outside the stored member list.
     RecordLags {
-        /// Which member the change is about.
+        /// The member to change.
         member: MemberId,
     },
-    /// Another member is unhealthy, and one change at a time is enough.
+    /// This unhealthy member blocks other membership changes.
     AnotherUnhealthy(MemberId),
     /// A learner has not caught up.
     CatchingUp {
-        /// Which learner.
+        /// The learner.
         member: MemberId,
-        /// How many entries it lacks.
+        /// Its lag in raft entries.
         behind: u64,
     },
-    /// A learner was added and has not run yet.
+    /// A learner was added but has not started.
     LearnerNotStarted {
-        /// Which learner.
+        /// The learner.
         member: MemberId,
-        /// The node that it was added for, if this leader knows it.
+        /// Its node, if this leader knows it.
         node: Option<NodeId>,
     },
-    /// A learner has not told how far it has come.
+    /// A learner has not reported its progress.
     ProgressUnknown(MemberId),
-    /// No member may be defragmented now, because of one.
+    /// One member's state blocks defragmentation.
     NotDefragmented {
-        /// Which.
+        /// The member.
         member: MemberId,
-        /// What about it.
+        /// Its state.
         because: String,
     },
-    /// A defragmentation took so long that no other follows by itself while the cluster is written to.
+    /// A slow defragmentation postpones the next until writes stop.
     DefragWasSlow {
-        /// Whose.
+        /// The defragmented member.
         member: MemberId,
-        /// How long.
+        /// How long it was blocked.
         took: Duration,
     },
-    /// History was compacted, and the members free what it took.
+    /// Members are freeing space after a compaction.
     SpaceIsFreed,
-    /// What is in use of a database fills its quota.
+    /// Live data fills a member's quota.
     QuotaUsedUp {
-        /// Whose.
+        /// The member.
         member: MemberId,
-        /// How large it is.
+        /// Its database size and quota.
         space: Space,
     },
-    /// A member is away, and a backup is restored for practice when all are here.
+    /// The restore drill waits for this member to serve.
     NoDrillWithout(MemberId),
-    /// A backup cannot be restored for practice beside the data that is in use.
+    /// There is too little disk space for a restore drill.
     NoRoomToRestore {
-        /// How much that takes.
+        /// Required space.
         needed_bytes: u64,
-        /// How much is free.
+        /// Free space.
         free_bytes: u64,
     },
-    /// The member list is older than the record that it would replace.
+    /// etcd's member list was read before the stored one that it would replace.
     ListTooOld,
-    /// The last try failed; the next follows.
+    /// An action failed and will be retried.
     Backoff {
-        /// What failed.
+        /// The error.
         message: String,
-        /// How long to wait.
+        /// Time until the retry.
         remaining: Duration,
     },
-    /// An operator holds all automatic acts.
+    /// An operator hold, with this reason, blocks automatic actions.
     Held(String),
     /// Running instances in other availability zones have not joined gossip yet.
     ZonesPending {
@@ -324,254 +329,13 @@ pub enum Reason {
     },
 }
 
-impl fmt::Display for Reason {
-    #[expect(clippy::too_many_lines, reason = "one line a reason: a table, not an algorithm")]
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::DataNotSeen => f.write_str("the data directory was not looked at yet"),
-            Self::DataUnseen(what) => {
-                write!(f, "the data directory cannot be looked at, and may hold anything: {what}")
-            }
-            Self::DataUnreadable(what) => {
-                write!(f, "etcd's data cannot be read, and no quorum could re-seed this node, so it is kept: {what}")
-            }
-            Self::UnexpectedData => f.write_str(
-                "the data directory holds etcd data, and this disk has no record of any: move the data away, or remove \
-                 the folder e2d beside it to adopt it",
-            ),
-            Self::OtherClusterKnown { disk, known } => write!(
-                f,
-                "this disk is a member of etcd cluster {disk}, and the lineage that is known here is of cluster {known}: move \
-                 the data away to join that one, or name another store and other nodes"
-            ),
-            Self::StoreNotSeen => f.write_str("the store was not reached yet"),
-            Self::StoreTrouble(what) => {
-                write!(f, "the store cannot be used, which is not the same as an empty store: {what}")
-            }
-            Self::BackupsWithoutLineage => f.write_str(
-                "the store holds backups but no lineage, and no empty cluster begins over somebody's backups: name an empty store",
-            ),
-            Self::OldBackups => f.write_str(
-                "the store holds backups of another program, and no cluster begins with them before somebody says that \
-                 theirs is gone",
-            ),
-            Self::NodesMissing { present, needed } => write!(f, "{present} of {needed} nodes are here"),
-            Self::WordsMissing(who) => write!(f, "seen, but not heard yet: {}", list(who)),
-            Self::SomebodyHasData(node) => {
-                write!(f, "node {node} has data or knows a lineage, so a new cluster would be a second one")
-            }
-            Self::LineageVanished => {
-                f.write_str("a lineage is known, and its object is not in the store: that is no reason for a birth")
-            }
-            Self::AnothersTurn(node) => write!(f, "it is the turn of node {node}"),
-            Self::FoundersMissing(who) => write!(f, "founders that have not promised yet: {}", list(who)),
-            Self::ClaimNotInStore => {
-                f.write_str("the claim that others tell of is not in this node's own view of the store")
-            }
-            Self::StoreNotShared { node, theirs } => {
-                write!(f, "node {node} sees lineage {theirs} in its store, and this node does not see it in its own")
-            }
-            Self::LeaderUnattended { leader, node } => write!(
-                f,
-                "member {leader} leads, and node {node}, which runs it, is away: nobody replaces members until its e2d runs \
-                 again, or another member leads"
-            ),
-            Self::OtherLineageStored { ours, theirs } => write!(
-                f,
-                "the store holds what is lineage {theirs}'s, and lineage {ours} lives here: nothing is backed up into it"
-            ),
-            Self::VowedToOthers => f.write_str(
-                "a cluster was born that names this disk, which has vowed to found another since: it joins as a newcomer, \
-                 when its founders have removed it",
-            ),
-            Self::VowsConflict => f.write_str(
-                "the vows of the empty nodes that are here rule each other out: another empty node is needed, or one of \
-                 them with a new disk",
-            ),
-            Self::StoreNotSharedBy { node, ours } => {
-                write!(f, "node {node} does not find lineage {ours} in its store, and this node sees it in its own")
-            }
-            Self::ClaimUnderWay { epoch, patience } => write!(
-                f,
-                "epoch {epoch} is being formed by others; without progress it is claimed anew in {} s",
-                patience.as_secs()
-            ),
-            Self::NotProvedGone(who) => {
-                write!(f, "not proved gone: {}; start them, or, where a disk is lost for good, an empty node at its address", who.join(", "))
-            }
-            Self::EpochHasData(node) => {
-                write!(f, "node {node} holds data of this epoch, and nothing older takes its place")
-            }
-            Self::MajorityLost { remaining } => write!(
-                f,
-                "a majority of the members is proved lost; in {} s the epoch is ended, and goes on from the newest that is left",
-                remaining.as_secs()
-            ),
-            Self::StopsFirst(node) => write!(f, "node {node} stops first, for the etcd here leads"),
-            Self::ArchiveMissing(archive) => write!(
-                f,
-                "archive {archive}, which the order rests on, is not in the store: name another, or let the epoch go on as it is"
-            ),
-            Self::Keeps(node) => write!(f, "node {node} has the newest data of the epoch, and keeps it in the store"),
-            Self::Paused { epoch, by } => {
-                write!(f, "epoch {epoch} is paused, by {by}; it goes on when somebody resumes it")
-            }
-            Self::LostMayLive { remaining } => write!(
-                f,
-                "a member that was said to be lost may run for {} s more before it reads that its epoch is over",
-                remaining.as_secs()
-            ),
-            Self::MayBeRewritten { remaining } => write!(
-                f,
-                "a cluster that lives writes its lost lineage object again within {} s more",
-                remaining.as_secs()
-            ),
-            Self::NothingToFollow(lineage) => {
-                write!(f, "lineage {lineage} is to be gone on with, and the store has nothing of it")
-            }
-            Self::NoArchive => f.write_str(
-                "every member is gone and the store has no archive to restore: a person must decide",
-            ),
-            Self::ArchiveClosed(ClosedArchive { epoch, revision, why, .. }) => write!(
-                f,
-                "the newest archive, revision {revision} of epoch {epoch}, cannot be opened here, and nothing older takes its place: {why}"
-            ),
-            Self::LineageStands { epoch, state } => write!(f, "epoch {epoch} is {state}"),
-            Self::NewerEpochForms(epoch) => {
-                write!(f, "epoch {epoch} is being formed; the older data here is kept until it is live")
-            }
-            Self::NewerEpochKnown { witness, epoch, state } => {
-                write!(f, "node {witness} knows that epoch {epoch} is {state}; its copy of the lineage is on the way")
-            }
-            Self::StoreLags { stored, known } => {
-                write!(f, "the last look at the store showed the lineage at seq {stored}, and seq {known} is known")
-            }
-            Self::ClaimsConflict(epoch) => {
-                write!(f, "two claims of epoch {epoch} met: a person must say which one is right")
-            }
-            Self::MembersDiffer => {
-                f.write_str("the members hold different data, and this one's is not that of a majority: no backup is taken")
-            }
-            Self::AlarmRaised => {
-                f.write_str("etcd has found that members differ and takes no writes; their data is being compared")
-            }
-            Self::AnswersMissing { silent, away, needed } => {
-                write!(f, "before etcd starts on old data {needed} of the members must have answered, this one included")?;
-                match (silent.is_empty(), away.is_empty()) {
-                    (true, true) => f.write_str("; nobody knows who they are"),
-                    (false, true) => write!(f, "; silent: {}", list(silent)),
-                    (true, false) => write!(f, "; {AWAY}: {}", list(away)),
-                    (false, false) => write!(f, "; silent: {}; {AWAY}: {}", list(silent), list(away)),
-                }
-            }
-            Self::DiskWentBack { witness } => write!(
-                f,
-                "node {witness} heard this disk further on than it is now, and no quorum could re-seed it: a person must decide"
-            ),
-            Self::Cloned(addr) => write!(f, "another machine, at {addr}, runs a copy of this disk"),
-            Self::Elsewhere(home) => write!(
-                f,
-                "the disk's member belongs at {home}, and this machine is another: this may be a copy, and no quorum could re-seed it; bring it home, and keep it until others serve"
-            ),
-            Self::ArchiveIsAhead { archive, further, index } => write!(
-                f,
-                "archive {archive} holds what was agreed on up to index {further}, this disk goes to {index}, and no quorum could re-seed it: a person must decide; to restore the backups, move the data directories away on all machines"
-            ),
-            Self::RemovedAndAlone(member) => write!(
-                f,
-                "member {member} was removed from its cluster, and no other node is seen to serve it, so the data here is kept"
-            ),
-            Self::NoInvitation => f.write_str("no member of the cluster has offered a seat yet"),
-            Self::NoSeat { members } => write!(f, "all {members} seats are taken, and this node is a spare"),
-            Self::NoQuorum => {
-                f.write_str("etcd runs, and no read through it works: it has no quorum, or does not answer")
-            }
-            Self::EtcdLocked => f.write_str(
-                "etcd has authentication enabled, which this version has no user for: nothing is backed up, no member is \
-                 replaced, and this node is not ready",
-            ),
-            Self::StillLearner => {
-                f.write_str("etcd runs here as a learner, through which no read works before it has its vote")
-            }
-            Self::Settling => f.write_str("etcd is starting or stopping"),
-            Self::Stopping => f.write_str("this process was told to stop, and its etcd does not run any more"),
-            Self::HashesDiffer => f.write_str("members that restored the same archive differ: it is not opened"),
-            Self::GatedMissing { present, needed } => write!(f, "{present} of {needed} restored members run"),
-            Self::OthersReopen => f.write_str("another founder reopens first, so that a majority always runs"),
-            Self::DeathNotProved { member, missing } => write!(f, "member {member} may be dead, but {missing}"),
-            Self::Alive(member) => {
-                write!(f, "member {member} is alive, and would come back by itself: stop its e2d first, if it is to go")
-            }
-            Self::QuorumAtRisk { member, present, voters } => {
-                write!(f, "a change of member {member} would leave {present} of {voters} voters: too few to commit")
-            }
-            Self::RecordLags { member } => write!(
-                f,
-                "a change of member {member} waits until the store is back: too many voters would not be recorded there"
-            ),
-            Self::AnotherUnhealthy(member) => write!(f, "member {member} is unhealthy: one change at a time"),
-            Self::CatchingUp { member, behind } => write!(f, "learner {member} lacks {behind} entries"),
-            Self::LearnerNotStarted { member, node: Some(node) } => {
-                write!(f, "learner {member} was added for node {node}, which has not started it yet")
-            }
-            Self::LearnerNotStarted { member, node: None } => {
-                write!(f, "learner {member} was added for a node that is not known here, and has not started yet")
-            }
-            Self::ProgressUnknown(member) => write!(f, "learner {member} has not told how far it has come"),
-            Self::NotDefragmented { member, because } => {
-                write!(f, "no database is defragmented now: member {member} {because}")
-            }
-            Self::DefragWasSlow { member, took } => write!(
-                f,
-                "member {member} answered nothing for {} s while it was defragmented: the others follow when nothing is written for a minute, or \
-                 by order",
-                took.as_secs()
-            ),
-            Self::SpaceIsFreed => f.write_str("history was compacted, and the members free the space that it took"),
-            Self::QuotaUsedUp { member, space } => write!(
-                f,
-                "etcd takes no writes: {} MB of the database of member {member} are in use, and its quota is {} MB",
-                space.file_bytes / 1_000_000,
-                space.quota_bytes / 1_000_000
-            ),
-            Self::NoDrillWithout(member) => {
-                write!(f, "member {member} does not serve: a backup is restored for practice when all are here")
-            }
-            Self::NoRoomToRestore { needed_bytes, free_bytes } => write!(
-                f,
-                "no backup is restored for practice: that takes {} MiB, and {} MiB are free on the disk",
-                needed_bytes >> 20,
-                free_bytes >> 20
-            ),
-            Self::ListTooOld => f.write_str("the member list is older than the record it would replace"),
-            Self::Backoff { message, remaining } => {
-                write!(f, "the last try failed, and the next follows in {:.1} s: {message}", remaining.as_secs_f32())
-            }
-            Self::ZonesPending { covered, wanted, remaining } => write!(
-                f,
-                "the nodes cover {covered} of {wanted} availability zones; waiting up to {} s for the others",
-                remaining.as_secs()
-            ),
-            Self::SnapshotDamaged { snapshot, wanted: (epoch, revision), left } => {
-                write!(f, "snapshot {snapshot} is damaged, so revision {revision} of epoch {epoch} cannot be restored; ")?;
-                match left {
-                    Some((from, reached)) if from == epoch => {
-                        let lost = revision.0.saturating_sub(reached.0);
-                        write!(f, "the other backups reach revision {reached}, which loses at least {lost} revisions")
-                    }
-                    Some((from, reached)) => write!(
-                        f,
-                        "the other backups reach revision {reached} of epoch {from}, which loses all later writes"
-                    ),
-                    None => f.write_str("there is no other snapshot"),
-                }
-            }
-            Self::Held(why) => write!(f, "an operator holds it: {why}"),
+impl From<&Trouble> for Reason {
+    fn from(trouble: &Trouble) -> Self {
+        match trouble.clone() {
+            Trouble::Unreachable(error) => Self::StoreUnreachable(error),
+            Trouble::Denied(error) => Self::StoreDenied(error),
+            Trouble::Malformed(error) => Self::StoreTrouble(error),
+            Trouble::ForeignOwner(error) => Self::StoreForeign(error),
         }
     }
-}
-
-fn list(nodes: &[NodeId]) -> String {
-    let texts: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-    texts.join(", ")
 }

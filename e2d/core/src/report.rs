@@ -23,8 +23,8 @@ impl fmt::Display for Line {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.verdict {
             Verdict::Idle => write!(f, "{}: nothing to do", self.decision),
-            Verdict::Wait(reason) => write!(f, "{}: waits: {reason}", self.decision),
-            Verdict::Act(action) => write!(f, "{}: does: {action}", self.decision),
+            Verdict::Wait(reason) => write!(f, "{}: waiting ({}): {reason}", self.decision, reason.code()),
+            Verdict::Act(action) => write!(f, "{}: {action}", self.decision),
         }
     }
 }

@@ -164,9 +164,9 @@ pub fn prove_told(world: &World, members: &[Member], gone: &Member, by: &str) ->
     }
     may_change(world, members, gone.id, |member| member.id != gone.id)?;
     let heard = world.etcd.heard.get(&gone.id).map(|&at| world.now.since(at).as_secs());
-    let etcd = heard.map_or("etcd has not heard it".to_owned(), |seconds| format!("etcd heard it {seconds} s ago"));
-    let gossip = if reached { "gossip reaches its node" } else { "gossip does not reach it" };
-    Ok(Evidence { subject: Death { member: gone.id }, because: format!("{by} says that it is gone; {etcd}, {gossip}") })
+    let etcd = heard.map_or("no raft traffic seen".to_owned(), |seconds| format!("last raft traffic {seconds} s ago"));
+    let gossip = if reached { "reachable by gossip" } else { "unreachable by gossip" };
+    Ok(Evidence { subject: Death { member: gone.id }, because: format!("requested by {by}; {etcd}, {gossip}") })
 }
 
 /// Proves that a member whose keyspace differs from that of a majority may be removed, to be filled again: the rest must be
@@ -177,7 +177,7 @@ pub fn prove_told(world: &World, members: &[Member], gone: &Member, by: &str) ->
 pub fn prove_stray(world: &World, members: &[Member], stray: &Member) -> Result<Evidence<Death>, Reason> {
     may_change(world, members, stray.id, |member| member.id != stray.id)?;
     let revision = world.etcd.accord.revision;
-    let because = format!("its keyspace at revision {revision} is not that of the majority");
+    let because = format!("its keyspace hash at revision {revision} differs from the majority's");
     Ok(Evidence { subject: Death { member: stray.id }, because })
 }
 
@@ -211,37 +211,34 @@ fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<St
     let heard = voters.iter().filter(|voter| is_present(world, voter)).count();
     if !quorum::reached(heard, voters.len()) {
         return missing(format!(
-            "etcd's counters show {heard} of {} voters while its reads have a quorum: they are not to be relied on",
+            "etcd's peer metrics are unreliable: they show {heard} of {} voters, but reads have quorum",
             voters.len()
         ));
     }
     let etcd = etcd_silence(world, member.id);
     if etcd < bound {
-        return missing(format!("etcd has been without it for {} of {} s", etcd.as_secs(), bound.as_secs()));
+        return missing(format!("no raft traffic for {} s (timeout {} s)", etcd.as_secs(), bound.as_secs()));
     }
     let Some(node) = node_of(world, member) else {
-        return missing("it does not run under e2d, so gossip knows nothing of it".to_owned());
+        return missing("it is not managed by e2d, so gossip cannot confirm the failure".to_owned());
     };
     let peer = world.peers.get(&node);
     // A node that is there and says that it holds nothing is no witness for its member's life.
     if let Some(peer) = peer.filter(|peer| peer.alive) {
         return if peer.word.as_ref().is_some_and(Word::holds_nothing) {
-            Ok(format!(
-                "node {node} says that its disk is empty, and etcd has been without it for {} s",
-                etcd.as_secs()
-            ))
+            Ok(format!("node {node} reports an empty disk, and sent no raft traffic for {} s", etcd.as_secs()))
         } else {
-            missing("gossip reaches it".to_owned())
+            missing("its node is still reachable by gossip".to_owned())
         };
     }
     // Held dead since: news of it through others kept it alive until then, however long ago it was heard directly.
     let last = peer.map(|peer| peer.heard_at.map_or(peer.steady_since, |at| at.max(peer.steady_since)));
     let gossip = world.now.since(last.map_or(world.listening_since, |at| at.max(world.listening_since)));
     if gossip < bound {
-        return missing(format!("gossip has been without it for {} of {} s", gossip.as_secs(), bound.as_secs()));
+        return missing(format!("no gossip traffic for {} s (timeout {} s)", gossip.as_secs(), bound.as_secs()));
     }
     Ok(format!(
-        "silent in gossip for {} s and in etcd for {} s, where {} s are enough",
+        "no gossip traffic for {} s and no raft traffic for {} s (timeout {} s)",
         gossip.as_secs(),
         etcd.as_secs(),
         bound.as_secs()
@@ -281,9 +278,8 @@ pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
     let identity = world.identity.as_ref()?;
     let abandoned = world.state.phase == Phase::Abandoned;
     let node = identity.node;
-    let why = world.state.because.as_deref().unwrap_or("for a reason that was not written down");
-    abandoned
-        .then(|| Evidence { subject: Obsolete { node }, because: format!("node {node} gave its identity up: {why}") })
+    let why = world.state.because.as_deref().unwrap_or("no reason recorded");
+    abandoned.then(|| Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
 }
 
 /// Proves that data left by an earlier, failed claim may be set aside: the disk never served in it.
@@ -293,7 +289,7 @@ pub fn prove_never_served(world: &World) -> Option<Evidence<Obsolete>> {
     let founding = world.state.phase == Phase::Founding && !world.state.opened;
     founding.then(|| Evidence {
         subject: Obsolete { node },
-        because: "it was restored for a claim that was replaced before it served anybody".to_owned(),
+        because: "left over from an abandoned restore that never served clients".to_owned(),
     })
 }
 

@@ -234,10 +234,10 @@ pub struct Word {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// A version that this e2d does not know.
-    #[error("a word of version {0}; this e2d reads version {VERSION}")]
+    #[error("unsupported node state version {0} (this e2d supports version {VERSION})")]
     UnknownVersion(u8),
     /// Damaged, or of a newer version than it says.
-    #[error("a damaged word: {0}")]
+    #[error("malformed node state: {0}")]
     Malformed(String),
 }
 

@@ -37,8 +37,8 @@ pub enum Gate {
 impl fmt::Display for Gate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Gated => "for e2d alone",
-            Self::Open => "for clients",
+            Self::Gated => "closed to clients",
+            Self::Open => "open to clients",
         })
     }
 }

@@ -1,5 +1,6 @@
 //! One look at the store: what it showed, or why it showed nothing.
 
+use crate::code::Code;
 use crate::id::{ArchiveId, Epoch, LineageId, NodeId, Revision};
 use crate::lineage::Lineage;
 use crate::memory::Place;
@@ -110,6 +111,19 @@ pub enum Trouble {
     Malformed(String),
     /// It belongs to a cluster with another gossip key.
     ForeignOwner(String),
+}
+
+impl Trouble {
+    /// Returns the stable reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::Unreachable(_) => Code::StoreUnreachable,
+            Self::Denied(_) => Code::StoreAccessDenied,
+            Self::Malformed(_) => Code::StoreInvalid,
+            Self::ForeignOwner(_) => Code::StoreOwnerMismatch,
+        }
+    }
 }
 
 impl fmt::Display for Trouble {

@@ -65,7 +65,7 @@ fn live(world: &World, place: &Place, members: &[Member], lineage: LineageId, no
             kind: ClaimKind::Adopt,
             founders: vec![],
             source: None,
-            evidence: vec!["a running cluster without a lineage".to_owned()],
+            evidence: vec!["adopted a running etcd cluster".to_owned()],
             adopted: Some(place.cluster),
         },
         members: record::of(world, members),

@@ -9,7 +9,7 @@ use crate::action::Action;
 use crate::id::{Epoch, LineageId, NodeId, Nonce};
 use crate::lineage::{Claim, ClaimKind, FORMAT, Founder, Lineage, LineageState, Source};
 use crate::memory::Phase;
-use crate::observe::{DataDir, Trouble, World};
+use crate::observe::{DataDir, World};
 use crate::reason::Reason;
 use crate::word::{StoreWord, Word};
 use std::collections::{BTreeMap, VecDeque};
@@ -64,7 +64,7 @@ pub fn consider(world: &World) -> Verdict {
             ClaimKind::Birth,
             LineageId((nonce ^ random.rotate_left(64)).max(1)),
             None,
-            "the store was reached and holds neither lineage nor backup; no visible node has data".to_owned(),
+            "the backup store is empty and no reachable node has data".to_owned(),
         ),
         Origin::Imported(archive) => (
             ClaimKind::Import,
@@ -75,7 +75,7 @@ pub fn consider(world: &World) -> Verdict {
                 revision: archive.revision,
                 bump: world.policy.bump,
             }),
-            format!("archive {} was imported, by somebody who says that its cluster is gone", archive.id),
+            format!("snapshot {} was imported at an operator's request", archive.id),
         ),
         // Nobody could tell that another is at it, so it is always the same one.
         Origin::Old if Some(founders[0].node) != me => {
@@ -113,12 +113,7 @@ pub(crate) fn store_reason(world: &World) -> Reason {
     if world.store_view().is_some_and(|view| view.lineage.is_none()) && world.lineage().is_some() {
         return Reason::LineageVanished;
     }
-    match world.trouble.as_ref().map(|seen| &seen.value) {
-        Some(Trouble::Unreachable(what)) => Reason::StoreTrouble(format!("unreachable: {what}")),
-        Some(Trouble::Denied(what)) => Reason::StoreTrouble(format!("denied: {what}")),
-        Some(Trouble::Malformed(what) | Trouble::ForeignOwner(what)) => Reason::StoreTrouble(what.clone()),
-        None => Reason::StoreNotSeen,
-    }
+    world.trouble.as_ref().map_or(Reason::StoreNotSeen, |seen| Reason::from(&seen.value))
 }
 
 /// Whether N empty nodes are here and nobody visible has anything.

@@ -115,8 +115,8 @@ pub fn consider(world: &World) -> Verdict {
             _ if has_new_source => {
                 "the snapshot is damaged; an older one and its deltas reach the same revision".to_owned()
             }
-            Some(node) => format!("node {node} says that it cannot found claim {}", lineage.claim.nonce),
-            None => format!("claim {} made no progress for {} s", lineage.claim.nonce, idle.as_secs()),
+            Some(node) => format!("node {node} repeatedly failed to restore (attempt {})", lineage.claim.nonce),
+            None => format!("attempt {} made no progress for {} s", lineage.claim.nonce, idle.as_secs()),
         }],
         ..lineage.claim.clone()
     };

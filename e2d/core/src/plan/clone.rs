@@ -29,11 +29,11 @@ pub fn consider(world: &World) -> Verdict {
     }
     let because = match home {
         Some(home) => format!(
-            "another machine, at {other}, runs a copy of this disk, and the member's place is {home}, not {}",
+            "the machine at {other} is running a copy of this disk, which belongs at {home}, not {}",
             world.me.peer_url
         ),
         None if world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) => {
-            format!("another machine, at {other}, runs a copy of this disk, which holds nothing")
+            format!("the machine at {other} is running a copy of this empty disk")
         }
         None => {
             return match world.state.place.filter(|place| is_unlisted(world, place)) {

@@ -113,7 +113,7 @@ pub(crate) fn defragment(
     };
     // It would answer nothing until the last byte of its archive is stored.
     if archives {
-        return Err(Reason::NotDefragmented { member: member.id, because: "is being archived".to_owned() });
+        return Err(Reason::NotDefragmented { member: member.id, because: "is taking a snapshot".to_owned() });
     }
     let heir = if is_own && hands_over { operator::heir(world).ok() } else { None };
     Ok(Action::Defragment { member: member.id, url, heir })
@@ -123,24 +123,24 @@ pub(crate) fn defragment(
 /// defragmentation.
 fn lack(world: &World, member: &Member) -> Option<String> {
     if member.learner {
-        return Some("has no vote yet".to_owned());
+        return Some("is still a learner".to_owned());
     }
     if Some(member.id) == own(world) {
         let led = world.now.since(world.etcd.listening_since.unwrap_or(world.now));
-        return (led < STEADY).then(|| format!("leads for {} s only", led.as_secs()));
+        return (led < STEADY).then(|| format!("has been leader for only {} s", led.as_secs()));
     }
     if !safety::is_present(world, member) {
-        return Some("is not heard by etcd".to_owned());
+        return Some("is unreachable".to_owned());
     }
-    let Some(said) = told(world, member) else { return Some("has not told how it is".to_owned()) };
+    let Some(said) = told(world, member) else { return Some("has not reported its state".to_owned()) };
     let Some(progress) = said.progress.filter(|progress| progress.serves && said.etcd == EtcdWord::Open) else {
-        return Some("does not serve".to_owned());
+        return Some("is not serving".to_owned());
     };
     let since = member.node().and_then(|node| world.peers.get(&node)).map_or(world.now, |peer| peer.steady_since);
     let steady = world.now.since(since);
     if steady < STEADY {
-        return Some(format!("serves for {} s only", steady.as_secs()));
+        return Some(format!("has been serving for only {} s", steady.as_secs()));
     }
     let behind = world.status().map_or(u64::MAX, |status| status.index.saturating_sub(progress.index));
-    (behind > learner::CAUGHT_UP).then(|| format!("lacks {behind} entries"))
+    (behind > learner::CAUGHT_UP).then(|| format!("is {behind} raft entries behind"))
 }

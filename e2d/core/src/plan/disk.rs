@@ -52,16 +52,16 @@ pub fn consider(world: &World) -> Verdict {
         Phase::Member | Phase::Sealed if empty && !running => abandon(world, missing(world, "the data")),
         // Unless this very run is about to start it for the first time.
         Phase::Joining | Phase::Founding if empty && !running && world.state.ran && !about_to_start(world) => {
-            abandon(world, missing(world, "what etcd wrote"))
+            abandon(world, missing(world, "the raft log"))
         }
         // It was a member, and its disk has forgotten all about it: it was set back to before.
         Phase::Empty if empty && was_a_member(world, identity.node) => abandon(
             world,
-            "the record knows this disk as a member that ran, and the disk does not: it was set back".to_owned(),
+            "disk rolled back: it is empty, but the member list shows that this member has run".to_owned(),
         ),
         // It has run, and knows no more than that it was to restore. (A birth is recorded before anybody runs.)
         Phase::Founding if !running && !world.state.ran && restores(world) && was_a_member(world, identity.node) => {
-            abandon(world, "the record knows this founder as a member that ran, and the disk does not".to_owned())
+            abandon(world, "disk rolled back: it has no record of a start, but the member list shows one".to_owned())
         }
         Phase::Member | Phase::Joining | Phase::Sealed | Phase::Founding | Phase::Empty => mismatch(world),
     }
@@ -91,7 +91,7 @@ fn mismatch(world: &World) -> Verdict {
         return Verdict::Idle;
     }
     let why = Refusal::DataMismatch(format!(
-        "it is member {} of cluster {}, and this disk's record says member {} of cluster {}",
+        "found member {} of cluster {}, expected member {} of cluster {}",
         data.member, data.cluster, place.member, place.cluster
     ));
     Verdict::Act(Action::Refuse { why })
@@ -100,7 +100,7 @@ fn mismatch(world: &World) -> Verdict {
 /// What was lost of a member.
 fn missing(world: &World, what: &str) -> String {
     let whose = world.state.place.map(|place| format!(" of member {} of epoch {}", place.member, place.epoch));
-    format!("{what}{} is missing, and its promises with it", whose.unwrap_or_default())
+    format!("{what}{} is missing", whose.unwrap_or_default())
 }
 
 /// Gives this disk's identity up, durably, before anything else is done about it; `because` is kept for

@@ -83,9 +83,10 @@ fn seal(world: &World, lineage: &Lineage) -> Verdict {
         };
     }
     match (world.state.phase, &world.data) {
-        (Phase::Joining, Some(DataDir::Empty | DataDir::Unlogged(_))) => {
-            abandon(world, format!("epoch {} is {}, and it had not joined yet", lineage.epoch, lineage.state))
-        }
+        (Phase::Joining, Some(DataDir::Empty | DataDir::Unlogged(_))) => abandon(
+            world,
+            format!("epoch {} is {}, and this node had not finished joining", lineage.epoch, lineage.state),
+        ),
         // It has nothing, and says so.
         (Phase::Founding, Some(DataDir::Empty)) => {
             Verdict::Wait(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state })
@@ -116,7 +117,7 @@ fn carry_on(world: &World, lineage: &Lineage) -> Verdict {
             if let Some(missing) = needed.into_iter().find(|id| !is_there(id)) {
                 return Verdict::Wait(Reason::ArchiveMissing(missing));
             }
-            abandon(world, format!("epoch {} is over, and what it held is in the store: {ending}", lineage.epoch))
+            abandon(world, format!("epoch {} has ended and its data is backed up; {ending}", lineage.epoch))
         }
         // The empty disks found what comes next (see `restore`).
         Some((Next::Restore(_), _)) => Verdict::Idle,
@@ -131,7 +132,7 @@ fn carry_on(world: &World, lineage: &Lineage) -> Verdict {
         }
         ending => Verdict::Wait(Reason::Paused {
             epoch: lineage.epoch,
-            by: ending.map_or_else(|| "nobody knows who".to_owned(), |(_, ending)| ending.by.clone()),
+            by: ending.map_or_else(|| "an unknown user".to_owned(), |(_, ending)| ending.by.clone()),
         }),
     }
 }

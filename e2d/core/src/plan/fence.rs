@@ -26,7 +26,7 @@ pub fn consider(world: &World) -> Verdict {
     let conflicts = lineage.epoch == place.epoch && lineage.claim.nonce != place.claim;
     if !is_newer && !conflicts {
         return if safety::is_outvoted(world, lineage) {
-            abandon(world, "so many of its members have founded another that the rest can never commit".to_owned())
+            abandon(world, "a majority of the members has bootstrapped another cluster".to_owned())
         } else {
             Verdict::Idle
         };
@@ -44,7 +44,7 @@ pub fn consider(world: &World) -> Verdict {
         LineageState::Forming => Verdict::Wait(Reason::NewerEpochForms(lineage.epoch)),
         LineageState::Live | LineageState::Pausing | LineageState::Paused => {
             let (ours, newer) = (place.epoch, lineage.epoch);
-            abandon(world, format!("its data is of epoch {ours}, and epoch {newer} is {}", lineage.state))
+            abandon(world, format!("local data is from epoch {ours}, but epoch {newer} is {}", lineage.state))
         }
     }
 }

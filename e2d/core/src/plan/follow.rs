@@ -41,7 +41,7 @@ pub fn consider(world: &World) -> Verdict {
         Err(reason) => return Verdict::Wait(reason),
     };
     let bump = source.bump.saturating_add(world.policy.bump.saturating_mul(LEFT_OUT));
-    let told = "the lineage object is lost, and so are all its disks, says the configuration";
+    let told = "--lineage declares the lineage object and all disks lost";
     let evidence = std::iter::once(told.to_owned()).chain(said).collect();
     match restore::claim(world, &past, None, Source { bump, ..source }, evidence) {
         Verdict::Act(Action::WriteLineage { replaces, mut lineage }) => {

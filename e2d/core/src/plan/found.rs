@@ -115,10 +115,7 @@ fn go_on(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
         return spoilt(world, lineage, what);
     }
     if live && world.runs().is_none() && is_deserted(world, lineage) {
-        return abandon(
-            world,
-            "it never ran in the cluster that it promised to found, and no other member is left of that".to_owned(),
-        );
+        return abandon(world, "this initial member never started, and no other member has data".to_owned());
     }
     match world.runs() {
         Some(Gate::Open) => became_member(world),
@@ -151,7 +148,7 @@ fn spoilt(world: &World, lineage: &Lineage, what: &str) -> Verdict {
         (false, false) => safety::prove_never_served(world)
             .map_or(Verdict::Idle, |evidence| Verdict::Act(Action::Quarantine(evidence))),
         (false, true) if is_unserved(world, lineage) => {
-            abandon(world, format!("its data cannot be read, and etcd has run on it: {what}"))
+            abandon(world, format!("restored data became unreadable after etcd started: {what}"))
         }
         _ => restart::damaged(world, what),
     }
@@ -180,10 +177,7 @@ fn start(world: &World, lineage: &Lineage, founder: &Founder, gate: Gate) -> Ver
         match restart::ask(world) {
             Ok(()) => {}
             Err(Verdict::Wait(Reason::DiskWentBack { witness })) if is_unserved(world, lineage) => {
-                return abandon(
-                    world,
-                    format!("node {witness} heard this disk further on than it is now, under the same claim"),
-                );
+                return abandon(world, format!("local data is older than node {witness} last saw in this epoch"));
             }
             Err(verdict) => return verdict,
         }

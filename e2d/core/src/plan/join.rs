@@ -31,7 +31,7 @@ pub fn consider(world: &World) -> Verdict {
     let Some(invitation) = invitation(world) else {
         return match world.state.place {
             Some(_) if started_joining && restart::joins_nobody(world) => {
-                disk::abandon(world, "it never got as far as to join, and every member is gone".to_owned())
+                disk::abandon(world, "all other members were lost before this node finished joining".to_owned())
             }
             Some(_) if !epoch_answers && world.runs().is_none() => Verdict::Wait(Reason::NoInvitation),
             _ if !epoch_answers => Verdict::Idle,

@@ -61,7 +61,7 @@ fn unstarted(world: &World, learner: &Member) -> Verdict {
     let takes_it = |word: &Word| word.phase == Phase::Joining && word.place.is_some_and(|p| p.member == learner.id);
     let joining = || world.words().find(|(_, word)| takes_it(word)).map(|(node, _)| node);
     let node = sponsored.map(|(node, _)| *node).or(recorded).or_else(joining);
-    let whose = node.map_or_else(|| "a node that nobody knows".to_owned(), |node| format!("node {node}"));
+    let whose = node.map_or_else(|| "an unknown node".to_owned(), |node| format!("node {node}"));
     // A new leader does not know since when it is waited for.
     let led_since = world.etcd.listening_since.unwrap_or(world.now);
     let since = sponsored.map_or(world.lineage_since.max(world.listening_since).max(led_since), |(_, at)| *at);
@@ -69,11 +69,11 @@ fn unstarted(world: &World, learner: &Member) -> Verdict {
     let at_home = world.words().find(|(_, word)| word.peer_url == learner.peer_url);
     let because = match at_home {
         Some((other, told)) if Some(other) != node && wants_a_seat(told) => {
-            Some(format!("node {other} stands at {} in the place of {whose}", learner.peer_url))
+            Some(format!("node {other} replaced {whose} at {}", learner.peer_url))
         }
         // Heard, it runs, and its name was not published yet: that takes a quorum.
         _ if waited > world.policy.learner_patience && !safety::is_present(world, learner) => {
-            Some(format!("{whose} did not start for {} s", waited.as_secs()))
+            Some(format!("{whose} did not start etcd within {} s", waited.as_secs()))
         }
         _ => None,
     };
@@ -110,7 +110,7 @@ fn stalled(world: &World, learner: &Member, behind: Option<u64>) -> Verdict {
     };
     let silence = safety::etcd_silence(world, learner.id);
     if silence > world.policy.learner_patience && !safety::is_present(world, learner) {
-        let because = format!("etcd has been without it for {} s, and {reason}", silence.as_secs());
+        let because = format!("no raft traffic for {} s, and {reason}", silence.as_secs());
         if let Some(evidence) = safety::prove_stalled(learner, because) {
             return Verdict::Act(Action::Remove(evidence));
         }

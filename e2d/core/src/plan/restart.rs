@@ -33,7 +33,7 @@ pub fn consider(world: &World) -> Verdict {
         Some(DataDir::Member(data)) => data,
         // It has never said anything in the cluster's name, so that nothing of it is missed.
         Some(DataDir::Unlogged(_)) if joins_nobody(world) => {
-            return abandon(world, "it never got as far as to join, and every member is gone".to_owned());
+            return abandon(world, "all other members were lost before this node finished joining".to_owned());
         }
         Some(DataDir::Unreadable(what) | DataDir::Unlogged(what)) => return damaged(world, what),
         _ => return Verdict::Idle,
@@ -99,13 +99,13 @@ pub(super) fn ask(world: &World) -> Result<(), Verdict> {
             return wait(Reason::NewerEpochKnown { witness, epoch: known.epoch, state: known.state });
         }
         Finding::Removed { witness } => {
-            let because =
-                format!("node {witness}, whose etcd has a quorum, says that member {} was removed", place.member);
+            let because = format!("node {witness} has quorum and reports that member {} was removed", place.member);
             return Err(abandon(world, because));
         }
         Finding::WentBack { witness, heard, reseeded: true } => {
             let because = format!(
-                "node {witness} heard this disk at start {}, term {}, index {}, and it is at start {}, term {term}, index {index}",
+                "disk rolled back: node {witness} last saw start {}, term {}, index {}, but local data is at start \
+                 {}, term {term}, index {index}",
                 heard.start, heard.term, heard.index, world.state.start
             );
             return Err(abandon(world, because));
@@ -146,7 +146,7 @@ pub(super) fn give_way(world: &World, place: &Place, home: &str) -> Verdict {
     match serves.filter(|_| apart) {
         Some((node, _)) => {
             let here = &world.me.peer_url;
-            abandon(world, format!("its member's place is {home}, not {here}, and node {node} serves what it holds"))
+            abandon(world, format!("this disk belongs at {home}, not {here}; resyncing from node {node}"))
         }
         None => Verdict::Wait(Reason::Elsewhere(home.to_owned())),
     }
@@ -194,7 +194,8 @@ pub(super) fn check_store(world: &World, index: u64) -> Result<(), Verdict> {
         Some(node) => abandon(
             world,
             format!(
-                "archive {} was taken from it at index {further}, and it is at {index} now; node {node} serves",
+                "disk rolled back: snapshot {} was taken at index {further}, but local data is at index {index}; \
+                 resyncing from node {node}",
                 archive.id
             ),
         ),
@@ -216,9 +217,7 @@ fn majority_index(world: &World, place: &Place, index: u64) -> Option<u64> {
 pub(super) fn damaged(world: &World, what: &str) -> Verdict {
     match reseeded_by(world) {
         Err(verdict) => verdict,
-        Ok(Some(node)) => {
-            abandon(world, format!("its data cannot be read, and node {node} serves what it held: {what}"))
-        }
+        Ok(Some(node)) => abandon(world, format!("local data is unreadable; resyncing from node {node}: {what}")),
         Ok(None) => Verdict::Wait(Reason::DataUnreadable(what.to_owned())),
     }
 }
@@ -229,7 +228,7 @@ pub(super) fn removed(world: &World, place: &Place) -> Verdict {
     match reseeded_by(world) {
         Err(verdict) => verdict,
         Ok(Some(node)) => {
-            abandon(world, format!("member {} was removed from its cluster, which node {node} serves", place.member))
+            abandon(world, format!("member {} was removed from the cluster; resyncing from node {node}", place.member))
         }
         Ok(None) => Verdict::Wait(Reason::RemovedAndAlone(place.member)),
     }
@@ -244,7 +243,7 @@ pub(super) fn unseated(world: &World, place: &Place) -> Verdict {
     match interview.fresh(world).find(|(_, testimony)| testimony.removed) {
         Some((node, _)) => abandon(
             world,
-            format!("node {node} says that seat {} was given away before etcd wrote anything", place.member),
+            format!("node {node} reports that learner {} was removed before it wrote any data", place.member),
         ),
         None => Verdict::Wait(Reason::NoInvitation),
     }

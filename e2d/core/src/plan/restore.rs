@@ -146,24 +146,24 @@ pub(super) fn all_gone(world: &World, lineage: &Lineage) -> Result<Vec<String>, 
     };
     let lost = |member: &Recorded| {
         let ending = lineage.ending.as_ref().filter(|ending| ending.lost.contains(&member.member))?;
-        Some(format!("lost, says {}", ending.by))
+        Some(format!("declared lost by {}", ending.by))
     };
     let mut evidence = Vec::new();
     let mut alive = Vec::new();
     if lineage.members.is_empty() {
-        alive.push("the members of the epoch, of which none is recorded".to_owned());
+        alive.push("all members (the stored member list is empty)".to_owned());
     }
     for member in &lineage.members {
         if let Some(proof) = safety::prove_gone(world, member.node, &member.peer_url, Some(member)) {
             evidence.push(format!("member {}: {proof}", member.member));
         } else if sealed(member) {
-            evidence.push(format!("member {}: sealed at seq {}", member.member, lineage.seq));
+            evidence.push(format!("member {}: paused at seq {}", member.member, lineage.seq));
         } else if let Some(proof) = safety::prove_empty(world, lineage, member) {
             evidence.push(format!("member {}: {proof}", member.member));
         } else if let Some(proof) = safety::has_left(world, lineage, member).or_else(|| lost(member)) {
             evidence.push(format!("member {}: {proof}", member.member));
         } else {
-            let node = member.node.map_or_else(|| "no node of ours".to_owned(), |node| format!("node {node}"));
+            let node = member.node.map_or_else(|| "not managed by e2d".to_owned(), |node| format!("node {node}"));
             alive.push(format!("member {} ({node}, {})", member.member, member.peer_url));
         }
     }
@@ -270,11 +270,16 @@ fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Found<'a>> {
     let found =
         |archive: &'a ArchiveSeen, said, unread| Some(Found { archive, revision: leads_to(archive), said, unread });
     match archives().filter(|archive| archive.verified).max_by_key(order) {
-        None => found(newest, Some("no archive of this lineage was ever verified, this one neither".to_owned()), None),
+        None => found(
+            newest,
+            Some("using an unverified snapshot, because this lineage has no verified one".to_owned()),
+            None,
+        ),
         Some(verified) if (verified.epoch, leads_to(verified)) < (newest.epoch, leads_to(newest)) => {
             let ArchiveSeen { id, epoch, revision, .. } = newest;
-            let said =
-                format!("archive {id}, revision {revision} of epoch {epoch}, is newer and could not be read back");
+            let said = format!(
+                "skipped newer snapshot {id} (epoch {epoch}, revision {revision}), which could not be verified"
+            );
             found(verified, Some(said), Some(*id))
         }
         Some(verified) => found(verified, None, None),

@@ -31,7 +31,7 @@ pub fn consider(world: &World) -> Verdict {
     let mut tight: Vec<(&Member, Space)> = Vec::new();
     for member in defrag::in_turn(world, members) {
         let Some(space) = defrag::space(world, member) else {
-            let because = "has not told how large its database is".to_owned();
+            let because = "has not reported its database size".to_owned();
             return Verdict::Wait(Reason::NotDefragmented { member: member.id, because });
         };
         tight.extend(space.is_tight().then_some((member, space)));

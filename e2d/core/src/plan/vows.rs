@@ -158,7 +158,7 @@ fn born(world: &World, vow: &Vow) -> Verdict {
             kind: ClaimKind::Birth,
             founders,
             source: None,
-            evidence: vec![format!("all founders vowed in round {}", vow.round)],
+            evidence: vec![format!("all initial members voted in round {}", vow.round)],
             adopted: None,
         },
         ending: None,

@@ -37,14 +37,14 @@ pub(super) fn succeed(
     let peer_url = before.map_or(listed, |before| &before.peer_url);
     let former_of_mine = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&node));
     if former_of_mine {
-        return Some((format!("this disk gave the identity {node} up"), world.listening_since));
+        return Some((format!("this node retired its former ID {node}"), world.listening_since));
     }
     if let Some((successor, _)) = world.words().find(|(_, word)| word.former.contains(&node)) {
         let since = world.peers.get(&successor).map_or(world.now, |peer| peer.steady_since);
-        return Some((format!("node {successor} says that it gave the identity {node} up"), since));
+        return Some((format!("node {successor} retired its former ID {node}"), since));
     }
     if let Some((machine, since)) = ended(world, node, before) {
-        return Some((format!("the cloud says that machine {machine}, which had the disk of {node}, is gone"), since));
+        return Some((format!("EC2 instance {machine} of node {node} is terminated"), since));
     }
     // A VPC in another account or region can have the same private addresses.
     let launches = before.and_then(|before| before.launch.as_ref()).zip(world.me.launch.as_ref());
@@ -52,11 +52,11 @@ pub(super) fn succeed(
         return None;
     }
     if stands_here(world, peer_url, before) && world.node().is_some_and(|me| me != node) {
-        let proof = format!("this disk stands at {peer_url} now, in the place of {node}");
+        let proof = format!("this node replaced node {node} at {peer_url}");
         return Some((proof, world.listening_since));
     }
     let (successor, peer) = standing_at(world, peer_url, before).find(|(id, _)| *id != node)?;
-    Some((format!("node {successor} answers from {peer_url}, in the place of {node}"), peer.steady_since))
+    Some((format!("node {successor} replaced node {node} at {peer_url}"), peer.steady_since))
 }
 
 /// Whether the cloud says that a silent disk's machine is gone. One that was mounted may outlive it, and be on its way to another.
@@ -127,7 +127,7 @@ pub(crate) fn has_left(world: &World, lineage: &Lineage, member: &Recorded) -> O
     let place = told.place.filter(|_| !world.policy.has_store)?;
     let other_name = place.lineage != LineageId(0) && place.lineage != lineage.lineage;
     let elsewhere = other_name && place.cluster != lineage.cluster_id();
-    elsewhere.then(|| format!("node {node} belongs to lineage {} by its own word", place.lineage))
+    elsewhere.then(|| format!("node {node} reports that it belongs to lineage {}", place.lineage))
 }
 
 /// Whether so many members have left a lineage that the rest can never commit.
@@ -167,7 +167,7 @@ pub(crate) fn prove_empty(world: &World, lineage: &Lineage, member: &Recorded) -
         peer.word.as_ref().is_some_and(|word| is_idle(word, lineage)).then_some(peer.steady_since)?
     };
     let steady = world.now.since(since.max(world.listening_since));
-    let said = || format!("node {node} says that it never ran in this epoch, for {} s now", steady.as_secs());
+    let said = || format!("node {node} has reported for {} s that it never ran in this epoch", steady.as_secs());
     (steady >= EMPTY_FOR).then(said)
 }
 

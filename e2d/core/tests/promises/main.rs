@@ -12,6 +12,8 @@ mod births;
 mod changes;
 mod choices;
 #[cfg(test)]
+mod codes;
+#[cfg(test)]
 mod differences;
 #[cfg(test)]
 mod drills;

@@ -1,0 +1,239 @@
+//! Stable reason codes for waits, refusals and failed actions.
+//!
+//! Alerts and scripts match these names, so a code is never renamed or removed. Messages may change in any release.
+
+use std::fmt;
+
+/// A reason code. `Display` prints the variant's name.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Code {
+    // Local disk
+    /// The data directory has not been inspected yet.
+    DataDirPending,
+    /// The data directory cannot be inspected.
+    DataDirInaccessible,
+    /// The data directory belongs to another user.
+    DataDirWrongOwner,
+    /// The local etcd data is unreadable, and there is no quorum to resync from.
+    DataCorrupt,
+    /// The local data was written by a newer etcd.
+    DataTooNew,
+    /// The local data belongs to a different etcd member than this node's.
+    DataMismatch,
+    /// The data directory holds etcd data that this node has no record of.
+    UnexpectedData,
+    /// The adopted data belongs to a different etcd cluster than the lineage.
+    ClusterIdMismatch,
+    /// The local data is older than a peer or a snapshot last saw it.
+    DiskRolledBack,
+    /// Another machine is running a copy of this disk.
+    DiskCloned,
+    /// The disk is not at its member's address, and there is no quorum to resync from.
+    DiskMoved,
+
+    // Backup store
+    /// No recent read of the backup store has completed.
+    StorePending,
+    /// The backup store does not respond.
+    StoreUnreachable,
+    /// The backup store denied access.
+    StoreAccessDenied,
+    /// The backup store holds an unreadable object or has an unexpected layout.
+    StoreInvalid,
+    /// The backup store belongs to a cluster with a different gossip key.
+    StoreOwnerMismatch,
+    /// The nodes see different backup stores.
+    StoreNotShared,
+    /// The request needs a backup store, and none is configured.
+    StoreNotConfigured,
+    /// The last read of the backup store does not show the latest lineage object.
+    StoreStale,
+    /// The backup store does not hold this cluster's lineage and epoch.
+    LineageMismatch,
+    /// The lineage object has disappeared from the backup store.
+    LineageMissing,
+    /// The backup store has no backups of the lineage given by `--lineage`.
+    LineageNotFound,
+    /// The backup store has backups but no lineage object.
+    OrphanedBackups,
+    /// The backup store has backups that were not written by this e2d.
+    ImportRequired,
+    /// All members are lost, and there is no snapshot to restore.
+    NoSnapshot,
+    /// The requested snapshot is not in the backup store.
+    SnapshotNotFound,
+    /// This node cannot open the latest snapshot.
+    SnapshotUnreadable,
+    /// The snapshot to restore is damaged, and any other would lose data.
+    SnapshotDamaged,
+
+    // Bootstrap, restore and pause
+    /// Fewer nodes are available than required.
+    NotEnoughNodes,
+    /// Instances in other availability zones have not joined gossip yet.
+    ZonesPending,
+    /// A peer has not published its node state yet.
+    PeerStatePending,
+    /// A peer still has data, which blocks a bootstrap, restore or pause.
+    PeerHasData,
+    /// Another node takes the next step first.
+    WaitingForPeer,
+    /// Some initial members have not confirmed the bootstrap.
+    BootstrapPending,
+    /// Bootstrap votes conflict, in a cluster without a backup store.
+    BootstrapConflict,
+    /// A bootstrap or restore is in progress.
+    EpochForming,
+    /// The epoch is live, so there is nothing to resume or bootstrap.
+    EpochLive,
+    /// A peer knows of a newer epoch than this node's.
+    EpochSuperseded,
+    /// Two different clusters were started for the same epoch.
+    EpochConflict,
+    /// Too few initial members have finished restoring.
+    RestorePending,
+    /// Members that restored the same snapshot have different keyspace hashes.
+    RestoreHashMismatch,
+    /// Unreachable members may still hold newer data.
+    MemberLossUnconfirmed,
+    /// A majority is permanently lost, and automatic recovery is about to start.
+    RecoveryScheduled,
+    /// Recovery was requested, but the cluster has quorum.
+    RecoveryNotNeeded,
+    /// Members declared lost get time to read the backup store, in case they are running.
+    FencingDelay,
+    /// The cluster is stopping and taking its final snapshot.
+    Pausing,
+    /// The cluster is paused.
+    Paused,
+
+    // etcd and membership
+    /// The local etcd is starting or restarting.
+    EtcdStarting,
+    /// etcd authentication is enabled, which e2d does not support.
+    EtcdAuthEnabled,
+    /// e2d is shutting down.
+    ShuttingDown,
+    /// Linearizable reads fail: etcd has no quorum or is not responding.
+    QuorumLost,
+    /// etcd starts only after a majority of members has answered the startup check.
+    QuorumPending,
+    /// The change would leave too few healthy voters for quorum.
+    QuorumAtRisk,
+    /// This node knows of no etcd leader.
+    NoLeader,
+    /// Only the leader's node can handle the request.
+    NotLeader,
+    /// No other voter can take over leadership.
+    NoTransferTarget,
+    /// The etcd leader is running, but its e2d is down.
+    LeaderUnsupervised,
+    /// A member is unreachable but not yet confirmed dead.
+    MemberUnreachable,
+    /// An unhealthy member blocks other membership changes.
+    MemberUnhealthy,
+    /// The member to remove is still running.
+    MemberAlive,
+    /// The cluster has no such member.
+    MemberNotFound,
+    /// This member was removed, and no other member is serving.
+    MemberRemoved,
+    /// The member list in the backup store has not been updated yet.
+    MemberListStale,
+    /// The leader has not added this node as a learner yet.
+    JoinPending,
+    /// All member slots are taken, so this node is a spare.
+    ClusterFull,
+    /// A learner was added but has not started.
+    LearnerNotStarted,
+    /// A learner is catching up with the leader.
+    LearnerCatchingUp,
+    /// The members' keyspace hashes differ.
+    DataDiverged,
+    /// etcd raised the CORRUPT alarm and rejects writes.
+    CorruptAlarm,
+
+    // Maintenance
+    /// History was compacted after a NOSPACE alarm.
+    ReclaimingSpace,
+    /// Live data fills the etcd quota, so the NOSPACE alarm stays.
+    QuotaExceeded,
+    /// A member's state makes defragmentation unsafe.
+    DefragBlocked,
+    /// Automatic defragmentation is postponed because the last one was slow.
+    DefragSlow,
+    /// The restore drill waits for all members to be healthy.
+    DrillPostponed,
+    /// There is too little free disk space for a restore drill.
+    InsufficientDiskSpace,
+    /// An operator hold blocks automatic actions.
+    HoldActive,
+    /// An action failed and will be retried.
+    RetryBackoff,
+
+    // EC2
+    /// EC2 could not be queried about an unreachable member.
+    InstanceLookupFailed,
+    /// A member's instance is running, but its e2d is unreachable.
+    InstanceUnreachable,
+    /// A member's instance is stopped and can return with its data.
+    InstanceStopped,
+    /// A member's instance is changing state, or EC2 does not list it yet.
+    InstanceStatePending,
+    /// A member's instance ran in another or an unrecorded account or region.
+    InstanceUnverifiable,
+    /// A member's instance is terminated, but its data volume may have survived.
+    VolumeReattachPending,
+    /// The epoch has no snapshot yet, which delays instance termination.
+    FirstSnapshotPending,
+    /// A terminating member waits for its turn to leave.
+    TerminationQueued,
+    /// A terminating member keeps serving until the other voters are healthy.
+    ReplacementPending,
+
+    // Failed actions
+    /// Writing e2d's state to the data directory failed.
+    StateWriteFailed,
+    /// Querying the other members before starting etcd failed.
+    StartupCheckFailed,
+    /// Writing the lineage object failed.
+    LineageWriteFailed,
+    /// Restoring a backup failed.
+    RestoreFailed,
+    /// etcd failed to start or exited unexpectedly.
+    EtcdStartFailed,
+    /// Stopping etcd failed.
+    EtcdStopFailed,
+    /// Moving etcd's data into quarantine failed.
+    QuarantineFailed,
+    /// Adding a learner failed.
+    MemberAddFailed,
+    /// Promoting a learner failed.
+    MemberPromoteFailed,
+    /// Removing a member failed.
+    MemberRemoveFailed,
+    /// Disarming an etcd alarm failed.
+    AlarmDisarmFailed,
+    /// Importing a backup failed.
+    ImportFailed,
+    /// Compacting etcd's history failed.
+    CompactionFailed,
+    /// Defragmenting a member failed.
+    DefragFailed,
+    /// Taking a snapshot failed.
+    SnapshotFailed,
+    /// Verifying a snapshot failed.
+    SnapshotVerifyFailed,
+    /// Deleting expired backups failed.
+    PruneFailed,
+    /// A restore drill failed.
+    DrillFailed,
+    /// e2d refused to run and exits with code 78.
+    StartupRefused,
+}
+
+impl fmt::Display for Code {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(self, f)
+    }
+}

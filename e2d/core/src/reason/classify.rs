@@ -1,0 +1,129 @@
+//! The code and subject of a wait, which identify it independently of its message.
+
+use super::Reason;
+use crate::code::Code;
+
+impl Reason {
+    /// Returns the stable reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::LineageStands { state, .. } => state.code(),
+            Self::DataNotSeen => Code::DataDirPending,
+            Self::DataUnseen(_) => Code::DataDirInaccessible,
+            Self::DataUnreadable(_) => Code::DataCorrupt,
+            Self::UnexpectedData => Code::UnexpectedData,
+            Self::OtherClusterKnown { .. } => Code::ClusterIdMismatch,
+            Self::DiskWentBack { .. } | Self::ArchiveIsAhead { .. } => Code::DiskRolledBack,
+            Self::Cloned(_) => Code::DiskCloned,
+            Self::Elsewhere(_) => Code::DiskMoved,
+            Self::StoreNotSeen => Code::StorePending,
+            Self::StoreUnreachable(_) => Code::StoreUnreachable,
+            Self::StoreDenied(_) => Code::StoreAccessDenied,
+            Self::StoreTrouble(_) => Code::StoreInvalid,
+            Self::StoreForeign(_) => Code::StoreOwnerMismatch,
+            Self::StoreNotShared { .. } | Self::StoreNotSharedBy { .. } => Code::StoreNotShared,
+            Self::StoreLags { .. } | Self::ClaimNotInStore => Code::StoreStale,
+            Self::OtherLineageStored { .. } => Code::LineageMismatch,
+            Self::LineageVanished => Code::LineageMissing,
+            Self::NothingToFollow(_) => Code::LineageNotFound,
+            Self::BackupsWithoutLineage => Code::OrphanedBackups,
+            Self::OldBackups => Code::ImportRequired,
+            Self::NoArchive => Code::NoSnapshot,
+            Self::ArchiveMissing(_) => Code::SnapshotNotFound,
+            Self::ArchiveClosed(_) => Code::SnapshotUnreadable,
+            Self::SnapshotDamaged { .. } => Code::SnapshotDamaged,
+            Self::NodesMissing { .. } => Code::NotEnoughNodes,
+            Self::ZonesPending { .. } => Code::ZonesPending,
+            Self::WordsMissing(_) => Code::PeerStatePending,
+            Self::SomebodyHasData(_) | Self::EpochHasData(_) => Code::PeerHasData,
+            Self::AnothersTurn(_) | Self::StopsFirst(_) | Self::OthersReopen => Code::WaitingForPeer,
+            Self::FoundersMissing(_) => Code::BootstrapPending,
+            Self::VowsConflict | Self::VowedToOthers => Code::BootstrapConflict,
+            Self::ClaimUnderWay { .. } | Self::NewerEpochForms(_) => Code::EpochForming,
+            Self::NewerEpochKnown { .. } => Code::EpochSuperseded,
+            Self::ClaimsConflict(_) => Code::EpochConflict,
+            Self::GatedMissing { .. } => Code::RestorePending,
+            Self::HashesDiffer => Code::RestoreHashMismatch,
+            Self::NotProvedGone(_) => Code::MemberLossUnconfirmed,
+            Self::MajorityLost { .. } => Code::RecoveryScheduled,
+            Self::LostMayLive { .. } | Self::MayBeRewritten { .. } => Code::FencingDelay,
+            Self::Keeps(_) => Code::Pausing,
+            Self::Paused { .. } => Code::Paused,
+            Self::Settling => Code::EtcdStarting,
+            Self::EtcdLocked => Code::EtcdAuthEnabled,
+            Self::Stopping => Code::ShuttingDown,
+            Self::NoQuorum => Code::QuorumLost,
+            Self::AnswersMissing { .. } => Code::QuorumPending,
+            Self::QuorumAtRisk { .. } => Code::QuorumAtRisk,
+            Self::LeaderUnattended { .. } => Code::LeaderUnsupervised,
+            Self::DeathNotProved { .. } => Code::MemberUnreachable,
+            Self::AnotherUnhealthy(_) => Code::MemberUnhealthy,
+            Self::Alive(_) => Code::MemberAlive,
+            Self::RemovedAndAlone(_) => Code::MemberRemoved,
+            Self::RecordLags { .. } | Self::ListTooOld => Code::MemberListStale,
+            Self::NoInvitation => Code::JoinPending,
+            Self::NoSeat { .. } => Code::ClusterFull,
+            Self::LearnerNotStarted { .. } => Code::LearnerNotStarted,
+            Self::CatchingUp { .. } | Self::ProgressUnknown(_) | Self::StillLearner => Code::LearnerCatchingUp,
+            Self::MembersDiffer => Code::DataDiverged,
+            Self::AlarmRaised => Code::CorruptAlarm,
+            Self::SpaceIsFreed => Code::ReclaimingSpace,
+            Self::QuotaUsedUp { .. } => Code::QuotaExceeded,
+            Self::NotDefragmented { .. } => Code::DefragBlocked,
+            Self::DefragWasSlow { .. } => Code::DefragSlow,
+            Self::NoDrillWithout(_) => Code::DrillPostponed,
+            Self::NoRoomToRestore { .. } => Code::InsufficientDiskSpace,
+            Self::Held(_) => Code::HoldActive,
+            Self::Backoff { .. } => Code::RetryBackoff,
+        }
+    }
+
+    /// Returns the nodes, members, epochs or snapshots that the wait is about, or an empty string.
+    ///
+    /// Two waits with the same code and subject are the same wait. Countdowns, progress and error text are left out.
+    #[must_use]
+    pub fn subject(&self) -> String {
+        match self {
+            Self::SomebodyHasData(node)
+            | Self::AnothersTurn(node)
+            | Self::EpochHasData(node)
+            | Self::StopsFirst(node)
+            | Self::Keeps(node)
+            | Self::StoreNotShared { node, .. }
+            | Self::StoreNotSharedBy { node, .. }
+            | Self::DiskWentBack { witness: node } => node.to_string(),
+            Self::WordsMissing(nodes) | Self::FoundersMissing(nodes) => format!("{nodes:?}"),
+            Self::AnswersMissing { silent, away, .. } => format!("{silent:?} {away:?}"),
+            Self::LeaderUnattended { leader: member, .. }
+            | Self::RemovedAndAlone(member)
+            | Self::Alive(member)
+            | Self::AnotherUnhealthy(member)
+            | Self::ProgressUnknown(member)
+            | Self::NoDrillWithout(member)
+            | Self::RecordLags { member }
+            | Self::DeathNotProved { member, .. }
+            | Self::QuorumAtRisk { member, .. }
+            | Self::CatchingUp { member, .. }
+            | Self::LearnerNotStarted { member, .. }
+            | Self::NotDefragmented { member, .. }
+            | Self::DefragWasSlow { member, .. }
+            | Self::QuotaUsedUp { member, .. } => member.to_string(),
+            Self::NotProvedGone(members) => members.join(" "),
+            Self::ClaimUnderWay { epoch, .. }
+            | Self::Paused { epoch, .. }
+            | Self::LineageStands { epoch, .. }
+            | Self::NewerEpochKnown { epoch, .. }
+            | Self::NewerEpochForms(epoch)
+            | Self::ClaimsConflict(epoch) => epoch.to_string(),
+            Self::ArchiveMissing(snapshot)
+            | Self::ArchiveIsAhead { archive: snapshot, .. }
+            | Self::SnapshotDamaged { snapshot, .. } => snapshot.to_string(),
+            Self::ArchiveClosed(snapshot) => format!("{} {}", snapshot.epoch, snapshot.revision),
+            Self::OtherLineageStored { theirs: lineage, .. } | Self::NothingToFollow(lineage) => lineage.to_string(),
+            Self::OtherClusterKnown { known, .. } => known.to_string(),
+            Self::Cloned(name) | Self::Elsewhere(name) | Self::Held(name) => name.clone(),
+            _ => String::new(),
+        }
+    }
+}

@@ -1,0 +1,35 @@
+//! Reason codes are a public interface: their names are pinned here.
+
+use e2d_core::code::Code;
+
+/// Fails to compile when a code is added, renamed or removed.
+macro_rules! pin {
+    ($($name:ident)*) => {
+        let pinned = |code| match code { $(Code::$name => stringify!($name),)* };
+        for code in [$(Code::$name),*] {
+            assert_eq!(code.to_string(), pinned(code));
+        }
+    };
+}
+
+#[test]
+fn code_names_are_stable() {
+    pin! {
+        DataDirPending DataDirInaccessible DataDirWrongOwner DataCorrupt DataTooNew DataMismatch UnexpectedData
+        ClusterIdMismatch DiskRolledBack DiskCloned DiskMoved StorePending StoreUnreachable StoreAccessDenied
+        StoreInvalid StoreOwnerMismatch StoreNotShared StoreNotConfigured StoreStale LineageMismatch LineageMissing
+        LineageNotFound OrphanedBackups ImportRequired NoSnapshot SnapshotNotFound SnapshotUnreadable SnapshotDamaged
+        NotEnoughNodes ZonesPending PeerStatePending PeerHasData WaitingForPeer BootstrapPending BootstrapConflict
+        EpochForming EpochLive EpochSuperseded EpochConflict RestorePending RestoreHashMismatch MemberLossUnconfirmed
+        RecoveryScheduled RecoveryNotNeeded FencingDelay Pausing Paused EtcdStarting EtcdAuthEnabled ShuttingDown
+        QuorumLost QuorumPending QuorumAtRisk NoLeader NotLeader NoTransferTarget LeaderUnsupervised MemberUnreachable
+        MemberUnhealthy MemberAlive MemberNotFound MemberRemoved MemberListStale JoinPending ClusterFull
+        LearnerNotStarted LearnerCatchingUp DataDiverged CorruptAlarm ReclaimingSpace QuotaExceeded DefragBlocked
+        DefragSlow DrillPostponed InsufficientDiskSpace HoldActive RetryBackoff InstanceLookupFailed
+        InstanceUnreachable InstanceStopped InstanceStatePending InstanceUnverifiable VolumeReattachPending
+        FirstSnapshotPending TerminationQueued ReplacementPending StateWriteFailed StartupCheckFailed
+        LineageWriteFailed RestoreFailed EtcdStartFailed EtcdStopFailed QuarantineFailed MemberAddFailed
+        MemberPromoteFailed MemberRemoveFailed AlarmDisarmFailed ImportFailed CompactionFailed DefragFailed
+        SnapshotFailed SnapshotVerifyFailed PruneFailed DrillFailed StartupRefused
+    }
+}
