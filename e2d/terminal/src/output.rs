@@ -6,7 +6,9 @@ use clap::ValueEnum;
 use std::fmt::Write as _;
 use std::io::{self, ErrorKind, Write as _};
 
-/// How data is printed.
+const MAX_COLUMNS: usize = 120;
+
+/// The output format.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     /// Human-readable text
@@ -90,11 +92,40 @@ impl Table {
         }
         text
     }
+
+    /// Like [`Self::text`], but continues a row wider than 120 columns on indented lines. Words are never split.
+    #[must_use]
+    pub fn wrapped(&self) -> String {
+        let mut text = String::new();
+        for row in self.text().lines() {
+            let mut line = String::new();
+            for word in row.split_inclusive(' ') {
+                let length = word.trim_end().chars().count();
+                if length > 0 && !line.is_empty() && line.chars().count() + length > MAX_COLUMNS {
+                    let _ = writeln!(text, "{}", line.trim_end());
+                    line = " ".repeat(4);
+                }
+                line.push_str(word);
+            }
+            let _ = writeln!(text, "{line}");
+        }
+        text
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_rows_wider_than_120_columns_wrap() {
+        let (fits, long) = ("\u{e9}".repeat(116), "x".repeat(130));
+        let mut table = Table::new(&["ID", "STATE"]);
+        table.row(["1".into(), fits.clone()]);
+        assert_eq!(table.wrapped(), table.text());
+        table.row(["2".into(), format!("{fits} a b {long}")]);
+        assert_eq!(table.wrapped(), format!("ID  STATE\n1   {fits}\n2   {fits}\n    a b\n    {long}\n"));
+    }
 
     #[test]
     fn columns_are_as_wide_as_their_widest_cell() {
