@@ -10,7 +10,7 @@ use clap_complete::Shell;
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Example:\n  e2d completions bash > /etc/bash_completion.d/e2d")]
 pub struct CompletionsArgs {
-    /// For which shell
+    /// Shell to generate the script for
     #[arg(value_enum)]
     pub shell: Shell,
 }

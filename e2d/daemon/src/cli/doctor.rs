@@ -1,6 +1,7 @@
 //! `e2d doctor`.
 
 use super::RunArgs;
+use super::code::Code;
 use super::exit::Failure;
 use super::output::{Format, json, print};
 use super::snapshot::until_interrupted;
@@ -9,8 +10,9 @@ use crate::doctor::{self, Check, Status};
 use clap::Args;
 use std::fmt::Write as _;
 
-pub(super) const HELP: &str = "Takes the flags, variables and file of `e2d run`. Run it as the daemon's user, with or without the daemon. \
-    It writes and removes a probe object in the backup store and a temporary file on the data disk. Exits with 1 if a check fails.\n\n\
+pub(super) const HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Run it as \
+    the daemon's user; the daemon need not be running. It writes and removes a probe object in the backup store and a \
+    temporary file on the data disk. Exits with 1 if a check fails.\n\n\
     Example:\n  e2d doctor --config /etc/e2d/e2d.toml";
 
 /// Arguments of `doctor`.
@@ -40,7 +42,7 @@ impl DoctorArgs {
             })?;
             let failed: Vec<_> =
                 checks.into_iter().filter(|check| check.status == Status::Fail).map(|check| check.name).collect();
-            if failed.is_empty() { Ok(()) } else { Err(Failure::failed(Failed(failed))) }
+            if failed.is_empty() { Ok(()) } else { Err(Failure::failed(Failed(failed)).reason(Code::ChecksFailed)) }
         })
     }
 }

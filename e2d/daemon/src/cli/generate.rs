@@ -1,5 +1,6 @@
 //! `e2d generate`: files derived from the configuration and the command line.
 
+use super::code::{Code, RunCode, failure};
 use super::exit::{Exit, Failure};
 use super::output;
 use super::{Cli, RunArgs, run};
@@ -9,7 +10,7 @@ use crate::metrics;
 use camino::Utf8PathBuf;
 use clap::{Args, CommandFactory as _, Subcommand};
 
-const IAM_HELP: &str = "Takes the flags, variables and file of `e2d run`, and works offline.\n\n\
+const IAM_HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Works offline.\n\n\
     Example:\n  e2d generate iam-policy --peer-discovery aws-autoscaling-group --snapshot-url s3://backups/prod/";
 
 #[derive(Debug, thiserror::Error)]
@@ -19,15 +20,15 @@ struct NoAws;
 /// Arguments of `generate`.
 #[derive(Debug, Clone, Args)]
 pub struct GenerateArgs {
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(subcommand)]
     pub verb: GenerateVerb,
 }
 
-/// What to make.
+/// Subcommands of `generate`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum GenerateVerb {
-    /// Print the least IAM policy that a configuration needs
+    /// Print the least-privilege IAM policy for a configuration
     #[command(after_help = IAM_HELP, mut_args(run::hide_in_help))]
     IamPolicy {
         /// Auto Scaling group whose hooks the role may complete; repeatable [default: those of --peer-discovery, or any]
@@ -42,6 +43,9 @@ pub enum GenerateVerb {
     /// Print the configuration reference as Markdown
     #[command(after_help = "Example:\n  e2d generate reference > configuration.md")]
     Reference,
+    /// Print the command reference as Markdown
+    #[command(after_help = "Example:\n  e2d generate cli > e2d.md")]
+    Cli,
     /// Print a configuration file with every key and its default
     #[command(after_help = "Example:\n  e2d generate config > e2d.toml")]
     Config,
@@ -61,28 +65,39 @@ pub enum GenerateVerb {
 }
 
 impl GenerateArgs {
-    /// Makes it.
+    /// Runs the subcommand.
     pub fn carry_out(&self) -> Result<(), Failure> {
         match &self.verb {
             GenerateVerb::IamPolicy { group, partition, run } => {
                 let hint = "pass the daemon's --config, or its --peer-discovery and --snapshot-url";
                 let policy = iam::policy(&run.draft()?, partition, group);
-                let policy = policy.ok_or_else(|| Failure::with_hint(Exit::BadConfiguration, NoAws, hint))?;
+                let policy = policy.ok_or_else(|| {
+                    Failure::with_hint(Exit::BadConfiguration, NoAws, hint).reason(Code::AwsNotConfigured)
+                })?;
                 output::print(&format!("{policy:#}\n"))
             }
             GenerateVerb::Reference => output::print(&reference::page()),
+            GenerateVerb::Cli => output::print(&command_reference()),
             GenerateVerb::Config => output::print(&reference::default_file()),
             GenerateVerb::Metrics => output::print(&metrics::page()),
             GenerateVerb::Keys => output::print(&format!("{:#}\n", table())),
             GenerateVerb::Man { dir } => {
-                fs_err::create_dir_all(dir).map_err(Failure::failed)?;
-                clap_mangen::generate_to(Cli::command(), dir).map_err(Failure::failed)
+                fs_err::create_dir_all(dir).map_err(failure(RunCode::LocalWriteFailed))?;
+                clap_mangen::generate_to(Cli::command(), dir).map_err(failure(RunCode::LocalWriteFailed))
             }
         }
     }
 }
 
-/// The table of keys for programs, such as tests that want a case for each.
+/// Returns `docs/reference/e2d.md`, which links to the configuration reference for the flags of `run`.
+fn command_reference() -> String {
+    let link = "See the [configuration reference](configuration.md) for all flags.";
+    e2d_terminal::reference::markdown(Cli::command().mut_subcommands(|command| {
+        if command.get_name() == "run" { command.mut_args(run::hide_in_help).after_help(link) } else { command }
+    }))
+}
+
+/// Returns the key declarations as JSON.
 fn table() -> serde_json::Value {
     let key = |key: &crate::config::key::Decl| {
         serde_json::json!({

@@ -1,7 +1,7 @@
-//! Logs, to standard error: text for people on a terminal, flat JSON for programs.
+//! Logging to stderr: text on a terminal, flat JSON otherwise.
 //!
-//! Messages are constant and values are fields, so that a line can be searched for. Libraries are held
-//! at warn unless everything is asked for.
+//! Messages are constant and values are fields, so that lines are searchable. Libraries log only warnings and errors
+//! unless the level is trace.
 
 use crate::config::Log;
 use crate::config::value::{LogFormat, LogLevel};

@@ -1,4 +1,4 @@
-//! The verbs about certificates. But for a cluster's secrets in its store, they work without a daemon and without a network.
+//! `e2d pki`: certificate commands. All except `backup` and `restore` work offline.
 
 mod backup;
 mod inspect;
@@ -12,6 +12,7 @@ pub use issue::{GencertsArgs, IssueArgs, IssuerArgs, RenewArgs};
 pub use rotate::RotateArgs;
 pub use verify::VerifyArgs;
 
+use super::code::Code;
 use super::exit::Failure;
 use super::output::{self, Table};
 use camino::Utf8PathBuf;
@@ -25,47 +26,47 @@ use std::collections::BTreeSet;
 #[command(after_help = "Examples:\n  e2d pki init\n  e2d pki gencerts --hosts 10.0.0.1,etcd-1.example.com\n  \
     e2d pki verify /etc/kubernetes")]
 pub struct PkiArgs {
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(subcommand)]
     pub verb: PkiVerb,
 }
 
-/// What to do with certificates.
+/// Subcommands of `pki`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum PkiVerb {
-    /// Make an authority for etcd: a certificate and its private key
+    /// Create an etcd CA certificate and private key
     Init(InitArgs),
-    /// Make the certificates of one node and of a client, signed by the authority
+    /// Issue the server, peer and client certificates for one node
     Gencerts(GencertsArgs),
-    /// Make one certificate, for a client or a server of your own
+    /// Issue a custom client or server certificate
     Issue(IssueArgs),
-    /// Issue those certificates anew that are in the last third of their life
+    /// Renew certificates that are in the last third of their lifetime
     Renew(RenewArgs),
-    /// Take the next step in replacing an authority by a new one
+    /// Run one step of a CA rotation
     Rotate(RotateArgs),
-    /// Show every certificate and key in files and folders
+    /// Show the certificates and keys in files or directories
     Inspect(InspectArgs),
-    /// Tell what in files and folders is refused, ends soon, or lies open
+    /// Check for invalid or expiring certificates and unsafe key permissions
     Verify(VerifyArgs),
-    /// Keep a cluster's secrets in the store of its backups, encrypted
+    /// Save an encrypted copy of the cluster's secrets to the backup store
     ///
-    /// They are the keys of its authorities and of service accounts, and those that Kubernetes encrypts Secrets with: without the last, a
-    /// restored cluster has Secrets that nobody can read.
+    /// The copy includes the CA keys, the service account key and the Kubernetes encryption-at-rest keys. Without the
+    /// encryption keys, a restored cluster cannot decrypt its Secrets.
     #[command(after_help = "Example:\n  e2d pki backup /etc/kubernetes --snapshot-key-file backup.key")]
     Backup(SecretsArgs),
-    /// Write those of a cluster's secrets that are missing, as they were kept last
-    #[command(after_help = "What is there is left as it is.\n\n\
+    /// Restore missing cluster secrets from their latest backup
+    #[command(after_help = "Existing files are never overwritten.\n\n\
         Example:\n  e2d pki restore secrets --snapshot-url s3://backups/prod/ --snapshot-key-file backup.key")]
     Restore(SecretsArgs),
 }
 
-/// The kind of private key that is made.
+/// The algorithm of a new private key.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
 pub enum KeyType {
-    /// RSA with 2048 bits
+    /// RSA 2048
     #[default]
     Rsa,
-    /// ECDSA on P-256
+    /// ECDSA P-256
     Ecdsa,
 }
 
@@ -80,21 +81,21 @@ impl From<KeyType> for e2d_pki::KeyType {
 
 /// Arguments of `pki init`.
 #[derive(Debug, Clone, Args)]
-#[command(after_help = "An authority that exists is never overwritten.\n\n\
+#[command(after_help = "An existing CA is never overwritten.\n\n\
     Example:\n  e2d pki init --ca-cert pki/ca.crt --ca-key pki/ca.key")]
 pub struct InitArgs {
-    /// Certificate to write
+    /// Output path of the CA certificate
     #[arg(long, value_name = "FILE", default_value = "ca.crt")]
     pub ca_cert: Utf8PathBuf,
-    /// Private key to write
+    /// Output path of the CA private key
     #[arg(long, value_name = "FILE", default_value = "ca.key")]
     pub ca_key: Utf8PathBuf,
-    /// Kind of key
+    /// Key algorithm
     #[arg(long, value_name = "TYPE", value_enum, default_value_t)]
     pub key_type: KeyType,
 }
 
-/// The hosts that a certificate is good for.
+/// The SANs of a certificate.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hosts(BTreeSet<Host>);
 
@@ -103,7 +104,7 @@ fn hosts(text: &str) -> Result<Hosts, HostError> {
 }
 
 impl PkiArgs {
-    /// Does it, and prints what was done.
+    /// Runs the subcommand and prints its result.
     pub fn carry_out(&self) -> Result<(), Failure> {
         let now = Timestamp::now();
         match &self.verb {
@@ -127,14 +128,15 @@ impl InitArgs {
         let made = Authority::init(&files, &name, self.key_type.into(), Existing::Keep, None, now);
         let (_, saved) = made.map_err(|error| match error {
             SaveError::Exists(_) | SaveError::KeyElsewhere { .. } => {
-                Failure::advise(error, "use it, or name other files with --ca-cert and --ca-key")
+                Failure::advise(error, "use the existing CA, or choose other paths with --ca-cert and --ca-key")
+                    .reason(Code::CaExists)
             }
-            other => Failure::failed(other),
+            other => Failure::failed(other).reason(Code::CertificateIssueFailed),
         })?;
-        let key = if saved == Saved::Completed { "kept" } else { "made" };
-        let mut table = Table::new(&["FILE", "WHAT"]);
+        let key = if saved == Saved::Completed { "kept" } else { "created" };
+        let mut table = Table::new(&["FILE", "RESULT"]);
         table.row([self.ca_key.to_string(), key.to_owned()]);
-        table.row([self.ca_cert.to_string(), "made".to_owned()]);
-        output::print(&table.text())
+        table.row([self.ca_cert.to_string(), "created".to_owned()]);
+        output::print(&table.wrapped())
     }
 }

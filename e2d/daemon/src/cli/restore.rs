@@ -1,7 +1,6 @@
-//! `e2d restore`: a backup into a folder, or for the whole cluster.
+//! `e2d restore`: restores a backup into a directory or the whole cluster.
 //!
-//! Both show first what there is, what there would be, and what would be lost. The folder is made by the
-//! code that a node restores with. What a whole cluster needs besides is said in [`cluster`].
+//! Both modes preview the state before and after, and the data that would be lost.
 
 mod cluster;
 mod into;
@@ -10,7 +9,7 @@ mod source;
 
 use super::exit::Failure;
 use super::output::Format;
-use super::snapshot::{ArchiveRef, Shelf, StoreArgs, until_interrupted};
+use super::snapshot::{ArchiveRef, Catalog, StoreArgs, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_core::id::{MemberId, Revision};
@@ -18,59 +17,59 @@ use jiff::Timestamp;
 
 /// Arguments of `restore`.
 #[derive(Debug, Clone, Args)]
-#[command(after_help = "Shows before and after and what would be lost, and changes nothing without --yes.\n\n\
+#[command(after_help = "Previews the restore and the data it would lose. Nothing changes without --yes.\n\n\
     Examples:\n  e2d restore --into /var/lib/etcd/data --dry-run\n  \
-    e2d restore 4f2a91 --into /tmp/look --yes\n  \
+    e2d restore 4f2a91 --into /tmp/restored --yes\n  \
     e2d restore --at 2026-11-22T03:00:00Z --into /tmp/before --yes\n  \
     e2d restore --at 2026-11-22T03:00:00Z --cluster --yes")]
 pub struct RestoreArgs {
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub store: StoreArgs,
-    /// Which backup: the first digits of an archive's id, or `newest`, with all that was recorded since [default: newest]
-    #[arg(value_name = "ARCHIVE", group = "source")]
+    /// Snapshot ID or ID prefix, or `newest` for the latest snapshot and all its deltas [default: newest]
+    #[arg(value_name = "SNAPSHOT", group = "source")]
     pub archive: Option<ArchiveRef>,
-    /// Just this revision, by an archive and what was recorded after it
+    /// Restore to this etcd revision, using a snapshot and deltas
     #[arg(long, value_name = "NUMBER", group = "source", value_parser = revision)]
     pub revision: Option<Revision>,
-    /// The last that is known to have been written by this instant, such as 2026-11-22T03:00:00Z
-    #[arg(long, value_name = "INSTANT", group = "source")]
+    /// Restore to this point in time (RFC 3339, such as 2026-11-22T03:00:00Z)
+    #[arg(long, value_name = "TIME", group = "source")]
     pub at: Option<Timestamp>,
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub target: RestoreTarget,
-    /// With --cluster: a member that is gone for good, on your word; may be repeated. Those that are proved gone need none
+    /// Declare a member permanently lost, if e2d cannot prove it (with --cluster); repeatable
     #[arg(long, value_name = "MEMBER", conflicts_with = "into")]
     pub lost: Vec<MemberId>,
-    /// Only show what would happen
+    /// Preview the restore without changing anything
     #[arg(long, conflicts_with = "yes")]
     pub dry_run: bool,
-    /// Really do it
+    /// Confirm the restore
     #[arg(long)]
     pub yes: bool,
-    /// How to print
+    /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
     pub output: Format,
 }
 
-/// What is restored: exactly one of the two.
+/// The restore target; exactly one field is set.
 #[derive(Debug, Clone, Args)]
 #[group(required = true, multiple = false)]
 pub struct RestoreTarget {
-    /// Restore into this folder, which must be empty or not exist; nothing else is touched
+    /// Restore into this new or empty directory, without affecting the cluster
     #[arg(long, value_name = "DIR")]
     pub into: Option<Utf8PathBuf>,
-    /// Have the whole cluster go back to it. What there is now is kept as another archive first
+    /// Roll back the whole cluster, after saving its current state as a snapshot
     #[arg(long)]
     pub cluster: bool,
 }
 
 impl RestoreArgs {
-    /// Shows what would happen, and does it if it was told to.
+    /// Prints the preview, and restores if `--yes` is set.
     pub fn carry_out(&self) -> Result<(), Failure> {
         until_interrupted(async {
             let site = self.store.site().await?;
-            let from = Shelf::open(&site).await?;
+            let from = Catalog::open(&site).await?;
             match &self.target.into {
                 Some(folder) => into::restore(self, &site, &from, folder).await,
                 None => cluster::restore(self, &site, &from).await,
@@ -82,6 +81,6 @@ impl RestoreArgs {
 fn revision(text: &str) -> Result<Revision, String> {
     match text.parse::<i64>() {
         Ok(number) if number > 0 => Ok(Revision(number)),
-        _ => Err("expected a whole number above 0".into()),
+        _ => Err("expected a positive integer".into()),
     }
 }

@@ -1,4 +1,4 @@
-//! `e2d run`: its flags are the table of keys.
+//! `e2d run`: builds the flags from the configuration key declarations.
 
 use crate::config::key::{Decl, Effect, Places};
 use crate::config::{self, Draft, Given, Refused, keys};
@@ -71,7 +71,7 @@ impl Args for RunArgs {
         let keys = keys::all().filter(|key| key.places != Places::FlagOnly);
         let flags = keys.flat_map(|key| key.flags().map(move |spelling| flag(key, spelling)));
         command.args(flags).after_help(
-            "Every flag is also a variable and a key of the file: --host, E2D_HOST, host.\n\n\
+            "Each flag has an environment variable and a file key, such as --host, E2D_HOST and host.\n\n\
              Examples:\n  \
              e2d run\n  \
              e2d run --config /etc/e2d/e2d.toml\n  \

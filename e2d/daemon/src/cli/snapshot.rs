@@ -1,4 +1,4 @@
-//! The verbs about backups.
+//! `e2d snapshot`: arguments and dispatch of the backup commands.
 
 mod catalog;
 mod drill;
@@ -11,9 +11,10 @@ mod rewrap;
 mod save;
 mod verify;
 
-pub(super) use catalog::{Shelf, exit_of, open, short};
-pub(super) use list::holds;
+pub(super) use catalog::{Catalog, exit_of, open, short, store_failure};
+pub(super) use list::summary;
 
+use super::code::{Code, RunCode};
 use super::exit::Failure;
 use super::output::{Format, print};
 use super::rpc;
@@ -30,53 +31,51 @@ use std::ffi::OsString;
 use std::str::FromStr;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// The fewest digits by which an archive may be named.
+/// Minimum length of a snapshot ID prefix.
 const SHORTEST_PREFIX: usize = 6;
-/// The digits of an archive's whole id.
+/// Length of a full snapshot ID.
 const WHOLE_ID: usize = 64;
 
-/// Which node, and which store if not the node's own.
+/// Flags that select a node, and optionally override its backup store and keys.
 #[derive(Debug, Clone, Args)]
 pub struct StoreArgs {
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
-    /// Store of the backups [variable: `E2D_SNAPSHOT_URL`, default: the node's own]
-    #[arg(long, alias = "snapshot-backup-url", value_name = "URL", global = true, help_heading = "Which node")]
+    /// Backup store URL [env: `E2D_SNAPSHOT_URL`, default: the node's backup store]
+    #[arg(long, alias = "snapshot-backup-url", value_name = "URL", global = true, help_heading = "Backup options")]
     snapshot_url: Option<OsString>,
-    /// Master keys of the backups [variable: `E2D_SNAPSHOT_KEY_FILE`]
-    #[arg(long, value_name = "FILE,...", global = true, help_heading = "Which node")]
+    /// Backup master key files [env: `E2D_SNAPSHOT_KEY_FILE`]
+    #[arg(long, value_name = "FILE,...", global = true, help_heading = "Backup options")]
     snapshot_key_file: Option<OsString>,
-    /// Files with the passphrases of the backups [variable: `E2D_SNAPSHOT_PASSPHRASE_FILE`]
-    #[arg(long, value_name = "FILE,...", global = true, help_heading = "Which node")]
+    /// Backup passphrase files [env: `E2D_SNAPSHOT_PASSPHRASE_FILE`]
+    #[arg(long, value_name = "FILE,...", global = true, help_heading = "Backup options")]
     snapshot_passphrase_file: Option<OsString>,
-    /// Keys in AWS KMS that the backups are encrypted with [variable: `E2D_SNAPSHOT_KMS_KEY`]
-    #[arg(long, value_name = "ARN,...", global = true, help_heading = "Which node")]
+    /// AWS KMS keys for backups [env: `E2D_SNAPSHOT_KMS_KEY`]
+    #[arg(long, value_name = "ARN,...", global = true, help_heading = "Backup options")]
     snapshot_kms_key: Option<OsString>,
-    /// Which kind of key encrypts: file, passphrase or kms [variable: `E2D_SNAPSHOT_ENCRYPTION`]
-    #[arg(long, value_name = "KIND", global = true, help_heading = "Which node")]
+    /// Key type that encrypts: file, passphrase or kms [env: `E2D_SNAPSHOT_ENCRYPTION`]
+    #[arg(long, value_name = "TYPE", global = true, help_heading = "Backup options")]
     snapshot_encryption: Option<OsString>,
-    /// How many backups are kept of which age [variable: `E2D_SNAPSHOT_KEEP`]
-    #[arg(long, value_name = "AGE/EVERY,...", global = true, help_heading = "Which node")]
+    /// Backup retention policy [env: `E2D_SNAPSHOT_KEEP`]
+    #[arg(long, value_name = "AGE/INTERVAL,...", global = true, help_heading = "Backup options")]
     snapshot_keep: Option<OsString>,
-    /// Age after which none is kept [variable: `E2D_SNAPSHOT_RETENTION_TIME`]
-    #[arg(long, value_name = "DURATION", global = true, help_heading = "Which node")]
+    /// Maximum backup age [env: `E2D_SNAPSHOT_RETENTION_TIME`]
+    #[arg(long, value_name = "DURATION", global = true, help_heading = "Backup options")]
     snapshot_retention_time: Option<OsString>,
-    /// Folder of the programs etcd and etcdutl [variable: `E2D_ETCD_BIN_DIR`, default: `PATH`]
-    #[arg(long, value_name = "DIR", global = true, help_heading = "Which node")]
+    /// Directory of the etcd and etcdutl binaries [env: `E2D_ETCD_BIN_DIR`, default: `PATH`]
+    #[arg(long, value_name = "DIR", global = true, help_heading = "Backup options")]
     etcd_bin_dir: Option<OsString>,
 }
 
-/// The daemon's store is one that this program cannot use. Nothing was read.
 #[derive(Debug, thiserror::Error)]
-#[error("the daemon keeps backups in {url}, which this e2d cannot read")]
+#[error("this e2d binary does not support the daemon's backup store {url}")]
 struct Unusable {
     url: String,
 }
 
 impl StoreArgs {
-    /// Where the node's data, store and programs are. Reads the configuration file, if there is one. A store that
-    /// nobody named is the one that the daemon uses, if it runs.
+    /// Resolves the node's configuration. If no backup store is specified, uses that of the running daemon.
     pub(super) async fn site(&self) -> Result<Site, Failure> {
         let environment: Vec<_> = std::env::vars_os().collect();
         let flags = [
@@ -98,27 +97,27 @@ impl StoreArgs {
         }
         match rpc::status(&self.site.socket(&site)).await {
             Ok(reply) => Ok(Site { store: used(&reply)?, ..site }),
-            // Down, or nobody that talks to us: what the configuration says is all that is known.
+            // The daemon is unreachable, so only the configuration is available.
             Err(_) => Ok(site),
         }
     }
 }
 
-/// The store that a daemon uses.
+/// Returns the daemon's backup store.
 fn used(reply: &StatusReply) -> Result<StoreUrl, Failure> {
     let Some(used) = &reply.store else { return Ok(StoreUrl::None) };
     store::parse(&used.url).map_err(|_| {
-        let hint = "use the e2d that the daemon was started with, or name a store by --snapshot-url";
-        Failure::advise(Unusable { url: used.url.clone() }, hint)
+        let hint = "use the same e2d version as the daemon, or pass --snapshot-url";
+        Failure::advise(Unusable { url: used.url.clone() }, hint).reason(Code::StoreUnsupported)
     })
 }
 
-/// Names one archive.
+/// Selects a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum ArchiveRef {
-    /// The newest verified one.
+    /// The latest verified snapshot.
     Newest,
-    /// The one whose id begins with these 6 to 64 lower-case hexadecimal digits.
+    /// The snapshot whose ID starts with these 6 to 64 lowercase hexadecimal digits.
     Prefix(String),
 }
 
@@ -133,7 +132,7 @@ impl FromStr for ArchiveRef {
         if (SHORTEST_PREFIX..=WHOLE_ID).contains(&prefix.len()) && prefix.bytes().all(|b| b.is_ascii_hexdigit()) {
             return Ok(Self::Prefix(prefix));
         }
-        Err("expected `newest`, or the first 6 to 64 hexadecimal digits of the archive's id".into())
+        Err("expected `newest`, or the first 6 to 64 hexadecimal digits of a snapshot ID".into())
     }
 }
 
@@ -142,91 +141,92 @@ impl FromStr for ArchiveRef {
 #[command(after_help = "Examples:\n  e2d snapshot save\n  e2d snapshot list --output json\n  \
     e2d snapshot export newest --to snapshot.db")]
 pub struct SnapshotArgs {
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub store: StoreArgs,
-    /// How to print
+    /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t, global = true)]
     pub output: Format,
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(subcommand)]
     pub verb: SnapshotVerb,
 }
 
-/// What to do with backups.
+/// Subcommands of `snapshot`.
 #[derive(Debug, Clone, Subcommand)]
 pub enum SnapshotVerb {
-    /// Take a full backup now, and verify it
+    /// Take and verify a snapshot now
     #[command(after_help = "Example:\n  e2d snapshot save")]
     Save,
-    /// List the backups
+    /// List the snapshots in the backup store
     #[command(after_help = "Example:\n  e2d snapshot list")]
     List,
-    /// Show all that is known about one backup
+    /// Show a snapshot's metadata and verification result
     #[command(after_help = "Example:\n  e2d snapshot show newest")]
     Show {
-        /// Which: `newest`, or the first digits of its id
-        #[arg(value_name = "ARCHIVE", default_value = "newest")]
+        /// Snapshot ID or ID prefix, or `newest`
+        #[arg(value_name = "SNAPSHOT", default_value = "newest")]
         archive: ArchiveRef,
     },
-    /// Read a backup back, check its digests, and open it as a database
+    /// Download a snapshot and verify its checksums and database
     #[command(after_help = "Examples:\n  e2d snapshot verify 4f2a91\n  e2d snapshot verify --drill")]
     Verify {
-        /// Which: `newest`, or the first digits of its id
-        #[arg(value_name = "ARCHIVE", default_value = "newest")]
+        /// Snapshot ID or ID prefix, or `newest`
+        #[arg(value_name = "SNAPSHOT", default_value = "newest")]
         archive: ArchiveRef,
-        /// Also restore it for practice, `newest` with all changes since, and compare it with the cluster of this node, if one runs
+        /// Also run a restore drill (with deltas, for `newest`) and compare the result with the local etcd, if running
         #[arg(long)]
         drill: bool,
     },
-    /// Write a backup as a plain snapshot of etcd
+    /// Export a snapshot for etcdutl or Go e2d
     ///
-    /// Into a folder or a bucket it is written as the program before e2d wrote its own, and that restores it.
+    /// A file path receives a plain etcd snapshot. A URL receives a backup that Go e2d can restore.
     #[command(after_help = "Examples:\n  e2d snapshot export newest --to snapshot.db\n  \
-        e2d snapshot export newest --to s3://backups/before/")]
+        e2d snapshot export newest --to s3://backups/go-e2d/")]
     Export {
-        /// Which: `newest`, or the first digits of its id
-        #[arg(value_name = "ARCHIVE", default_value = "newest")]
+        /// Snapshot ID or ID prefix, or `newest`
+        #[arg(value_name = "SNAPSHOT", default_value = "newest")]
         archive: ArchiveRef,
-        /// File to write, which must not exist, or `file://DIR/` or `s3://BUCKET/FOLDER/`
+        /// Destination: a new file, `file://DIR/` or `s3://BUCKET/PREFIX/`
         #[arg(long, value_name = "FILE|URL")]
         to: Utf8PathBuf,
     },
-    /// Let a cluster begin with a backup of the program before e2d, or of `etcdctl snapshot save`
+    /// Import a Go e2d or etcdctl snapshot to bootstrap a new cluster
     ///
-    /// This says that the cluster of that backup is gone: empty nodes that use the store begin with it at once. The store must hold
-    /// nothing else of e2d's.
+    /// Stop the old cluster permanently first: empty nodes that use the backup store restore the imported snapshot
+    /// immediately. The store must not contain another e2d cluster's lineage or snapshots.
     #[command(after_help = "Examples:\n  e2d snapshot import --old-ca-key /etc/kubernetes/etcd/pki/ca.key\n  \
         e2d snapshot import snapshot.db --snapshot-url s3://backups/new/")]
     Import {
-        /// File, object, or folder or bucket with a pointer to the newest; without it, the store itself
+        /// Snapshot file or S3 object, or the URL of Go e2d's backups to import the latest [default: the backup store]
         #[arg(value_name = "SOURCE")]
         source: Option<String>,
-        /// Private key of the old cluster's etcd authority, for a backup that is encrypted [default: that of `ca-key`]
+        /// etcd CA key of the old cluster, to decrypt a Go e2d snapshot [default: the configured `ca-key`]
         #[arg(long, value_name = "FILE")]
         old_ca_key: Option<Utf8PathBuf>,
     },
-    /// Show which backups no rule keeps any more, and delete them
+    /// Delete backups that are outside the retention policy
     ///
-    /// The daemon deletes them by itself, once an hour. What a restore needs is kept at any age.
+    /// The daemon prunes automatically every hour. Backups needed for a restore are kept regardless of age.
     #[command(after_help = "Example:\n  e2d snapshot prune --snapshot-retention-time 72h --dry-run")]
     Prune {
-        /// Only show what would go
+        /// List the expired backups without deleting them
         #[arg(long, conflicts_with = "yes")]
         dry_run: bool,
-        /// Really delete it
+        /// Confirm the deletion
         #[arg(long)]
         yes: bool,
     },
-    /// Wrap the keys of all backups by the first master key, and leave the backups as they are
+    /// Rotate the backup master key by re-encrypting all data keys
     ///
-    /// Afterwards the former master keys are needed no more.
-    #[command(after_help = "Example:\n  e2d snapshot rewrap --snapshot-key-file new.key,former.key")]
+    /// List the new master key first, then the old ones. Backup data is not rewritten. After a successful run, the old
+    /// master keys are no longer needed.
+    #[command(after_help = "Example:\n  e2d snapshot rewrap --snapshot-key-file new.key,old.key")]
     Rewrap,
 }
 
 impl SnapshotArgs {
-    /// Does it, and prints the outcome.
+    /// Runs the subcommand and prints its result.
     pub fn carry_out(&self) -> Result<(), Failure> {
         if matches!(self.verb, SnapshotVerb::Save) {
             return save::save(&self.store.site, self.output);
@@ -241,14 +241,14 @@ impl SnapshotArgs {
                 }
                 _ => {}
             }
-            let found = Shelf::open(&site).await?;
+            let found = Catalog::open(&site).await?;
             match &self.verb {
                 SnapshotVerb::Show { archive } => {
                     print(&list::show(found.find(archive, Trust::PreferVerified)?, self.output)?)
                 }
                 SnapshotVerb::Verify { archive, drill } => {
                     let item = found.find(archive, Trust::PreferVerified)?;
-                    // As a restore does: one that is named is restored as it is.
+                    // As in a restore, deltas apply only to `newest`.
                     let reaches = match (archive, item) {
                         (ArchiveRef::Newest, Item::Good(listed)) => found.contents.reaches(listed),
                         _ => Revision(0),
@@ -266,26 +266,26 @@ impl SnapshotArgs {
     }
 }
 
-/// Somebody lost patience.
 #[derive(Debug, thiserror::Error)]
-#[error("interrupted")]
+#[error("the command was stopped by a signal")]
 struct Interrupted;
 
-/// Runs a verb until it is done or interrupted; what it leaves behind then is nothing.
-pub(super) fn until_interrupted<T>(verb: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+/// Runs a command until it finishes or is interrupted. Dropping the command removes its temporary files.
+pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let internal = |error| Failure::failed(error).reason(RunCode::InternalError);
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(internal)?;
     runtime.block_on(async {
-        let mut term = signal(SignalKind::terminate()).map_err(Failure::failed)?;
-        let mut int = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
+        let mut term = signal(SignalKind::terminate()).map_err(internal)?;
+        let mut int = signal(SignalKind::interrupt()).map_err(internal)?;
         tokio::select! {
-            done = verb => done,
-            _ = term.recv() => Err(Failure::failed(Interrupted)),
-            _ = int.recv() => Err(Failure::failed(Interrupted)),
+            done = command => done,
+            _ = term.recv() => Err(Failure::failed(Interrupted).reason(Code::Interrupted)),
+            _ = int.recv() => Err(Failure::failed(Interrupted).reason(Code::Interrupted)),
         }
     })
 }
 
-/// Where a database may be unpacked: in the data folder of a node, else where the system has it.
+/// Returns the directory for temporary databases: the node's own, or else the system's.
 fn scratch(site: &Site) -> Utf8PathBuf {
     let home = e2d_etcd::datadir::home(&site.data_dir);
     let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());

@@ -8,7 +8,7 @@ use clap::Args;
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Example:\n  e2d version --output json")]
 pub struct VersionArgs {
-    /// How to print
+    /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
     pub output: Format,
 }

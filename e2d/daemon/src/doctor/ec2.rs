@@ -101,8 +101,9 @@ async fn hooks(checks: &mut Checks, client: &Client, member: &Membership, select
         if let Some(hook) = hooks.iter().find(|hook| hook.transition == transition && selected.includes(&hook.name)) {
             checks.ok(name, &hook.name);
         } else {
-            let fix = "add one whose name contains `e2d-launch` or `e2d-terminate`, or name an existing one in --lifecycle-hooks";
-            checks.warn(name, format!("group {} has none for e2d, so {risk}", member.group), fix);
+            let fix = "add a hook whose name contains `e2d-launch` or `e2d-terminate`, or list an existing hook in \
+                --lifecycle-hooks";
+            checks.warn(name, format!("group {} has no {name} for e2d, so {risk}", member.group), fix);
         }
     }
 }

@@ -26,7 +26,7 @@ pub(super) async fn etcd(checks: &mut Checks, config: &Config) {
     checks.result("etcd", found, "install etcd 3.4 to 3.7 in PATH, or set --etcd-bin-dir");
     if let Ok(installed) = installed {
         let found = installed.restore().await.map(|_| "can restore snapshots");
-        checks.result("etcdutl", found, "install etcdutl 3.5.10 or newer beside etcd");
+        checks.result("etcdutl", found, "install etcdutl 3.5.10 or newer in the same directory as etcd");
     }
 }
 
@@ -34,7 +34,7 @@ pub(super) fn keys(checks: &mut Checks, config: &Config) {
     let network = &config.network;
     let Some(keys) = network.security().keys() else {
         if !network.host().is_loopback() {
-            checks.warn("certificates", "TLS is off (--insecure)", "create certificates with `e2d pki`");
+            checks.warn("certificates", "TLS is off (--insecure)", "run `e2d pki init` and `e2d pki gencerts`");
         }
         return;
     };
@@ -46,7 +46,7 @@ pub(super) fn keys(checks: &mut Checks, config: &Config) {
     checks.result(
         "certificates",
         loaded,
-        "inspect them with `e2d pki inspect`, and reissue them with `e2d pki gencerts`",
+        "check the certificates with `e2d pki verify`, and reissue them with `e2d pki gencerts`",
     );
     match keyring(Some(keys)) {
         Ok(_) => checks.ok("gossip key", "loaded"),
@@ -124,7 +124,11 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
         } else if refused.is_empty() {
             checks.ok(&name, format!("TCP {all:?} open"));
         } else {
-            checks.warn(&name, format!("TCP {refused:?} refused"), "run `e2d status` there; a spare runs no etcd");
+            checks.warn(
+                &name,
+                format!("TCP {refused:?} refused"),
+                "run `e2d status` on that node; spares do not run etcd",
+            );
         }
     }
 }

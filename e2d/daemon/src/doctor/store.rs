@@ -20,7 +20,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
     let keys = backup_keys(checks, site).await;
     let is_readable = match &site.store {
         StoreUrl::None => {
-            return checks.warn(NAME, "none is configured, so there are no backups", "set --snapshot-url");
+            return checks.warn(NAME, "not configured, so backups are disabled", "set --snapshot-url");
         }
         StoreUrl::Folder(path) => directory(checks, site, path),
         StoreUrl::Bucket(name) => bucket(checks, &store::bucket(site, name), config.snapshots.lifecycle).await,
@@ -60,14 +60,14 @@ fn directory(checks: &mut Checks, site: &Site, path: &Utf8Path) -> bool {
     if path.starts_with(&site.data_dir) {
         checks.warn(
             NAME,
-            format!("{path} would be lost with the data disk"),
+            format!("{path} is inside the data directory, so a disk failure also destroys the backups"),
             "set --snapshot-url to S3 or another disk",
         );
     } else if let Err(error) = tempfile::tempfile_in(path) {
         checks.fail(
             NAME,
             format!("cannot write in {path}: {error}"),
-            "create or mount it, writable for the daemon's user",
+            "create or mount the directory, and make it writable by the daemon's user",
         );
     } else {
         checks.ok(NAME, format!("{path} is writable"));
@@ -100,7 +100,7 @@ async fn lifecycle_rules(checks: &mut Checks, store: &S3Store, mode: RuleMode) {
     let report = store.lifecycle_rules(RuleMode::Check).await;
     match report.unreadable {
         Some(error) => checks.fail("lifecycle rules", error, &grant("s3:GetLifecycleConfiguration")),
-        None if report.dangers.is_empty() => checks.ok("lifecycle rules", "none can expire or archive backups"),
+        None if report.dangers.is_empty() => checks.ok("lifecycle rules", "no rule can expire or archive backups"),
         None => {}
     }
     for danger in report.dangers {

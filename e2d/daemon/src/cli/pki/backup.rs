@@ -1,8 +1,9 @@
-//! The verbs that keep a cluster's own secrets in the store of its backups, and bring them back.
+//! `e2d pki backup` and `e2d pki restore`: encrypted copies of the cluster's secrets in the backup store.
 
+use crate::cli::code::{Code, RunCode, failure};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{self, Table};
-use crate::cli::snapshot::{StoreArgs, exit_of, open, until_interrupted};
+use crate::cli::snapshot::{StoreArgs, exit_of, open, store_failure, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_backup::keys::Keys;
@@ -10,7 +11,7 @@ use e2d_backup::secrets::{self, Kept, Secrets, SecretsError};
 use e2d_backup::store::Store;
 use e2d_core::id::Nonce;
 use e2d_pki::cluster::secrets::{check, names};
-use e2d_pki::vault::{Folder, Vault as _, VaultError};
+use e2d_pki::vault::{Folder, Vault as _};
 use jiff::Timestamp;
 use std::sync::Arc;
 use zeroize::Zeroizing;
@@ -18,22 +19,21 @@ use zeroize::Zeroizing;
 /// Arguments of `pki backup` and `pki restore`.
 #[derive(Debug, Clone, Args)]
 pub struct SecretsArgs {
-    /// Folder of the secrets: `/etc/kubernetes` on a controller
+    /// Secrets directory, such as `/etc/kubernetes` on a controller
     #[arg(value_name = "DIR")]
     pub folder: Utf8PathBuf,
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub store: StoreArgs,
 }
 
-/// Why nothing was kept or written.
 #[derive(Debug, thiserror::Error)]
 enum RefusedError {
-    #[error("{folder} has no {name}")]
+    #[error("secret {name} is missing from {folder}")]
     Missing { folder: Utf8PathBuf, name: String },
-    #[error("{0} holds no secrets")]
+    #[error("{0} has no secrets backup")]
     Empty(String),
-    #[error("the secret {0} is no text")]
+    #[error("secret {0} is not valid UTF-8")]
     NoText(String),
 }
 
@@ -43,15 +43,15 @@ impl SecretsArgs {
             let (store, keys) = self.open().await?;
             let secrets = self.read().await?;
             let kept = match secrets::newest(&*store, &keys).await {
-                // What cannot be opened is of no use, and must not keep another copy from being made.
+                // An unreadable backup must not block a new one.
                 Err(SecretsError::Key(_) | SecretsError::Damaged { .. }) => None,
                 kept => kept.map_err(failed)?,
             };
             if kept.is_some_and(|kept| kept.secrets == secrets) {
-                return output::print(&format!("{} holds them already\n", store.describe()));
+                return output::print(&format!("the secrets backup in {} is up to date\n", store.describe()));
             }
             let object = secrets::keep(&*store, &keys, &secrets, Nonce(rand::random()), now).await.map_err(failed)?;
-            output::print(&format!("{} secrets kept in {}{object}\n", secrets.len(), store.describe()))
+            output::print(&format!("{} secrets saved to {}{object}\n", secrets.len(), store.describe()))
         })
     }
 
@@ -59,27 +59,24 @@ impl SecretsArgs {
         until_interrupted(async {
             let (store, keys) = self.open().await?;
             let Some(Kept { secrets, passed_over }) = secrets::newest(&*store, &keys).await.map_err(failed)? else {
-                return Err(Failure::advise(
-                    RefusedError::Empty(store.describe()),
-                    "`e2d pki backup` keeps them there",
-                ));
+                let hint = "check --snapshot-url, or create a backup with `e2d pki backup DIR`";
+                return Err(Failure::advise(RefusedError::Empty(store.describe()), hint).reason(Code::SecretsNotFound));
             };
             for object in passed_over {
-                output::note(&format!("{object} is newer, and under another master key: it is passed over"));
+                output::note(&format!("skipping newer backup {object}: it is encrypted with another master key"));
             }
             check(&self.vault(), &secrets).await.map_err(|error| {
-                Failure::advise(
-                    error,
-                    "the copy is from before or after what is there: bring all of it to an empty folder, and compare",
-                )
+                let hint = "restore into an empty directory, and compare it with the existing files";
+                Failure::advise(error, hint).reason(Code::SecretsMismatch)
             })?;
-            let mut table = Table::new(&["FILE", "WHAT"]);
+            let mut table = Table::new(&["FILE", "RESULT"]);
             for (name, text) in &secrets {
                 let is_private = names().all(|(known, is_private)| known != *name || is_private);
-                let written = self.vault().create(name, text.as_bytes(), is_private).await.map_err(Failure::failed)?;
+                let written = self.vault().create(name, text.as_bytes(), is_private).await;
+                let written = written.map_err(failure(RunCode::LocalWriteFailed))?;
                 table.row([self.folder.join(name).into_string(), if written { "written" } else { "kept" }.into()]);
             }
-            output::print(&table.text())
+            output::print(&table.wrapped())
         })
     }
 
@@ -94,12 +91,15 @@ impl SecretsArgs {
     async fn read(&self) -> Result<Secrets, Failure> {
         let mut secrets = Secrets::new();
         for (name, _) in names() {
-            let read = self.vault().read(&name).await.map_err(|error: VaultError| Failure::failed(error))?;
+            let read = self.vault().read(&name).await.map_err(failure(Code::SecretsUnreadable))?;
             let missing = || RefusedError::Missing { folder: self.folder.clone(), name: name.clone() };
             let value = read.ok_or_else(|| {
-                Failure::advise(missing(), "name the folder of a controller, or the one that `control-plane` was given")
+                let hint =
+                    "pass a controller's /etc/kubernetes, or the directory given to `control-plane` as --secrets";
+                Failure::advise(missing(), hint).reason(Code::SecretsNotFound)
             })?;
-            let text = str::from_utf8(&value).map_err(|_| Failure::failed(RefusedError::NoText(name.clone())))?;
+            let text = str::from_utf8(&value)
+                .map_err(|_| Failure::failed(RefusedError::NoText(name.clone())).reason(Code::SecretsUnreadable))?;
             secrets.insert(name, Zeroizing::new(text.to_owned()));
         }
         Ok(secrets)
@@ -107,15 +107,16 @@ impl SecretsArgs {
 }
 
 fn failed(error: SecretsError) -> Failure {
-    let hint = match &error {
+    let hint = match error {
         SecretsError::InClear => {
-            "name a master key by --snapshot-key-file, --snapshot-passphrase-file or --snapshot-kms-key"
+            let hint = "pass --snapshot-key-file, --snapshot-passphrase-file or --snapshot-kms-key";
+            return Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::MasterKeyRequired);
         }
-        SecretsError::Key(_) => "name the master key that they were kept under",
-        SecretsError::Damaged { .. } => "delete it, and the copy before it counts",
-        SecretsError::Store(_) => "nothing was changed",
+        SecretsError::Store(error) => {
+            return store_failure(error, SecretsError::Store, "check access to the backup store and retry");
+        }
+        SecretsError::Key(_) => "pass the master key that encrypted the secrets backup",
+        SecretsError::Damaged { .. } => "delete the damaged object to fall back to the previous backup",
     };
-    let exit =
-        if matches!(error, SecretsError::InClear) { Exit::BadConfiguration } else { exit_of(error.disposition()) };
-    Failure::with_hint(exit, error, hint)
+    Failure::with_hint(exit_of(error.disposition()), error, hint).reason(Code::SecretsUnreadable)
 }

@@ -11,10 +11,10 @@ use jiff::Timestamp;
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Example:\n  e2d pki inspect /etc/kubernetes/etcd/pki")]
 pub struct InspectArgs {
-    /// Files or folders to look at
+    /// Files or directories to inspect
     #[arg(value_name = "PATH", default_value = ".")]
     pub paths: Vec<Utf8PathBuf>,
-    /// How to print
+    /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
     pub output: Format,
 }

@@ -1,6 +1,7 @@
-//! The verbs that issue certificates.
+//! `e2d pki gencerts`, `issue` and `renew`.
 
 use super::{Hosts, KeyType, hosts};
+use crate::cli::code::{Code, RunCode, failure};
 use crate::cli::exit::Failure;
 use crate::cli::output::{self, Table};
 use crate::config::{RouteError, default_route_address};
@@ -13,118 +14,121 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 use std::collections::BTreeMap;
 
-/// Who issues, what kind of key is made, and where it is written.
+/// Flags for the CA, the key algorithm and the output directory.
 #[derive(Debug, Clone, Args)]
 pub struct IssuerArgs {
-    /// Certificate of the authority
+    /// CA certificate
     #[arg(long, value_name = "FILE", default_value = "ca.crt")]
     pub ca_cert: Utf8PathBuf,
-    /// Private key of the authority
+    /// CA private key
     #[arg(long, value_name = "FILE", default_value = "ca.key")]
     pub ca_key: Utf8PathBuf,
-    /// Folder to write to
+    /// Output directory
     #[arg(long, value_name = "DIR", default_value = ".")]
     pub output_dir: Utf8PathBuf,
-    /// Kind of key
+    /// Key algorithm
     #[arg(long, value_name = "TYPE", value_enum, default_value_t)]
     pub key_type: KeyType,
 }
 
-/// What the client's certificate may do on the admin API.
+/// The admin API role of a client certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum ClientRole {
-    /// Nothing: it is for etcd only
+    /// etcd access only
     None,
-    /// Look
+    /// Read-only access to the admin API
     Read,
-    /// Act
+    /// Full access to the admin API
     Operate,
 }
 
 /// Arguments of `pki gencerts`.
 #[derive(Debug, Clone, Args)]
-#[command(after_help = "What is there and still good is left as it is, so it can be repeated at any time.\n\n\
+#[command(after_help = "Safe to repeat: valid existing certificates are kept.\n\n\
     Example:\n  e2d pki gencerts --hosts 10.0.0.1,etcd-1.example.com --output-dir pki")]
 pub struct GencertsArgs {
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub issuer: IssuerArgs,
-    /// Addresses and names of the node, besides those of loopback [default: those of its certificate, if it has one for the default route's address; else that]
+    /// IP and DNS SANs, in addition to loopback [default: the existing certificate's SANs if they include the default
+    /// route's address, otherwise that address]
     #[arg(long, value_name = "HOST,...", value_parser = hosts)]
     pub hosts: Option<Hosts>,
-    /// What the client's certificate may do on the admin API [default: what the one that is there may do; else nothing]
+    /// Admin API role of the client certificate [default: the existing certificate's role, otherwise none]
     #[arg(long, value_name = "ROLE", value_enum)]
     pub client_role: Option<ClientRole>,
 }
 
 /// Arguments of `pki issue`.
 #[derive(Debug, Clone, Args)]
-#[command(
-    after_help = "What is there and still good is left as it is, so it can be repeated at any time. `e2d pki renew` renews it.\n\n\
-    Example:\n  e2d pki issue monitoring --common-name prometheus --organization operators"
-)]
+#[command(after_help = "Safe to repeat: a valid existing certificate is kept. Renew it with `e2d pki renew`.\n\n\
+    Example:\n  e2d pki issue monitoring --common-name prometheus --organization operators")]
 pub struct IssueArgs {
-    /// Names its files in the folder: NAME.crt and NAME.key
+    /// Base name of the output files, NAME.crt and NAME.key
     #[arg(value_name = "NAME", value_parser = file_name)]
     pub name: String,
-    /// Who it is about; to Kubernetes, the user
+    /// Subject common name (CN); the user name in Kubernetes
     #[arg(long, value_name = "TEXT")]
     pub common_name: String,
-    /// To Kubernetes, the user's group
+    /// Subject organization (O); the group in Kubernetes
     #[arg(long, value_name = "TEXT")]
     pub organization: Option<String>,
-    /// It is a server's, with these addresses and names besides those of loopback; without this, a client's
+    /// Issue a server certificate with these IP and DNS SANs plus loopback, instead of a client certificate
     #[arg(long, value_name = "HOST,...", value_parser = hosts)]
     pub hosts: Option<Hosts>,
-    /// The server connects with it too
+    /// Also allow client authentication with the server certificate
     #[arg(long, requires = "hosts")]
     pub client: bool,
-    #[expect(missing_docs, reason = "a comment here would become the verb's help")]
+    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub issuer: IssuerArgs,
 }
 
 fn file_name(text: &str) -> Result<String, String> {
     let is_name = !text.is_empty() && !text.starts_with('.') && !text.contains('/');
-    if is_name { Ok(text.to_owned()) } else { Err("a file's name without a folder; that is --output-dir".into()) }
+    if is_name {
+        Ok(text.to_owned())
+    } else {
+        Err("expected a plain file name; set the directory with --output-dir".into())
+    }
 }
 
 /// Arguments of `pki renew`.
 #[derive(Debug, Clone, Args)]
 #[command(
-    after_help = "Needs no list: a certificate NAME.crt beside its key NAME.key is issued again as it is, for another year, by the authority \
-    that issued it, if its key is in one of the folders too. Owner and mode of the key stay. e2d and etcd take the new ones up by themselves.\n\n\
+    after_help = "Reissues each due NAME.crt and NAME.key pair for one year, with the same subject and SANs. The key of \
+    the issuing CA must be under one of the paths. Key file ownership and permissions are preserved. e2d and etcd \
+    reload the certificates automatically.\n\n\
     Example:\n  e2d pki renew /etc/kubernetes"
 )]
 pub struct RenewArgs {
-    /// Folders with certificates and authorities
+    /// Directories with the certificates and their CAs
     #[arg(value_name = "PATH", default_value = ".")]
     pub paths: Vec<Utf8PathBuf>,
 }
 
-/// The machine has no address to make a certificate for.
 #[derive(Debug, thiserror::Error)]
-#[error("this machine's own address could not be found")]
+#[error("cannot detect this host's address")]
 struct NoAddress(#[source] RouteError);
 
-/// Some certificates are not there. Those that are said to be made or kept are good.
 #[derive(Debug, thiserror::Error)]
-#[error("not all certificates are there")]
+#[error("some certificates could not be issued")]
 struct NotAll;
 
 impl IssuerArgs {
-    /// Issues what is missing, wrong or due of these, and prints one line for each. One that is not there as it should be makes it a
-    /// failure.
+    /// Issues the certificates that are missing, invalid or due, and prints a row for each.
     fn issue(&self, wanted: &[Leaf], now: Timestamp) -> Result<(), Failure> {
         let files = AuthorityFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
         let authority = Authority::load(&files).map_err(|error| {
-            Failure::advise(error, "make one with `e2d pki init`, or name it with --ca-cert and --ca-key")
+            Failure::advise(error, "check --ca-cert and --ca-key, or create a CA with `e2d pki init`")
+                .reason(Code::CaUnusable)
         })?;
-        let outcome = issue::run(&self.output_dir, wanted, &authority, None, now).map_err(Failure::failed)?;
+        let outcome = issue::run(&self.output_dir, wanted, &authority, None, now)
+            .map_err(failure(Code::CertificateIssueFailed))?;
         print(&self.output_dir, &outcome)
     }
 
-    /// The certificate that is there.
+    /// Returns the existing certificate.
     fn former(&self, stem: &str) -> Option<Certificate> {
         let text = std::fs::read(self.output_dir.join(format!("{stem}.crt"))).ok()?;
         Certificate::parse(CertificateDer::from_pem_slice(&text).ok()?).ok()
@@ -136,8 +140,10 @@ impl GencertsArgs {
         let hosts = if let Some(Hosts(hosts)) = &self.hosts {
             hosts.clone()
         } else {
-            let address = default_route_address()
-                .map_err(|error| Failure::advise(NoAddress(error), "name the node's hosts with --hosts"))?;
+            let address = default_route_address().map_err(|error| {
+                Failure::advise(NoAddress(error), "pass the node's addresses with --hosts")
+                    .reason(Code::HostAddressUnknown)
+            })?;
             let known = self.issuer.former("server").map(|former| former.hosts);
             known.filter(|hosts| hosts.contains(&Host::Ip(address))).unwrap_or_else(|| [Host::Ip(address)].into())
         };
@@ -174,32 +180,36 @@ impl IssueArgs {
 
 fn print(folder: &Utf8Path, outcome: &issue::Outcome) -> Result<(), Failure> {
     let made: BTreeMap<&str, String> = outcome.done.iter().map(|action| (stem(action), why(action))).collect();
-    let mut table = Table::new(&["CERTIFICATE", "KEY", "WHAT", "STATE"]);
+    let mut table = Table::new(&["CERTIFICATE", "KEY", "RESULT", "STATE"]);
     let mut all_good = true;
     for (stem, verdict) in &outcome.plan.report {
         let good = is_good(verdict);
         all_good &= good;
         let (what, why) = match (made.get(stem.as_str()), good) {
-            (Some(why), _) => ("made", why.as_str()),
+            (Some(why), _) => ("issued", why.as_str()),
             (None, true) => ("kept", ""),
-            (None, false) => ("not made", ""),
+            (None, false) => ("not issued", ""),
         };
         let file = |kind| folder.join(format!("{stem}.{kind}")).into_string();
         table.row([file("crt"), file("key"), what.to_owned(), format!("{verdict}{why}")]);
     }
-    output::print(&table.text())?;
-    if all_good { Ok(()) } else { Err(Failure::advise(NotAll, "the table says why")) }
+    output::print(&table.wrapped())?;
+    conclude(all_good, Code::CertificateIssueFailed)
+}
+
+fn conclude(all_good: bool, code: impl std::fmt::Display) -> Result<(), Failure> {
+    if all_good { Ok(()) } else { Err(Failure::advise(NotAll, "see the STATE column for the cause").reason(code)) }
 }
 
 fn is_good(verdict: &issue::Verdict) -> bool {
     matches!(verdict, issue::Verdict::Good { .. } | issue::Verdict::AuthorityEnds(_))
 }
 
-/// Why one was made, if another one was there.
+/// Explains why an existing certificate was replaced.
 fn why(action: &issue::Action) -> String {
     match action {
         issue::Action::Issue { because: issue::Reason::Missing(_), .. } | issue::Action::Finish { .. } => String::new(),
-        issue::Action::Issue { because, .. } => format!("; of the former one, {because}"),
+        issue::Action::Issue { because, .. } => format!("; replaced because {because}"),
     }
 }
 
@@ -211,36 +221,36 @@ fn stem(action: &issue::Action) -> &str {
 }
 
 impl RenewArgs {
-    /// One line for each certificate with a key. One that should be new and is not makes it a failure.
+    /// Prints a row for each key pair. Fails if a due certificate was not renewed.
     pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
         let found = renew::find(&self.paths);
-        let mut table = Table::new(&["CERTIFICATE", "WHAT", "STATE"]);
+        let mut table = Table::new(&["CERTIFICATE", "RESULT", "STATE"]);
         let mut all_good = found.unusable.is_empty() && found.unseen.is_empty();
         for (path, why) in found.unseen {
-            table.row([path.into_string(), "not looked at".into(), why]);
+            table.row([path.into_string(), "not scanned".into(), why]);
         }
         for error in found.unusable {
-            table.row([error.to_string(), "left alone".into(), "no authority to issue with".into()]);
+            table.row([String::new(), "skipped".into(), format!("unusable CA: {error}")]);
         }
         for (path, state) in renew::run(&found.leaves, &found.issuers, now) {
             let (what, state) = match state {
                 State::Left { why, is_due } => {
                     all_good &= !is_due;
-                    ("left alone", why)
+                    ("skipped", why)
                 }
                 State::Failed(error) => {
                     all_good = false;
-                    ("not made", error.to_string())
+                    ("not issued", error.to_string())
                 }
                 State::Seen(outcome) => {
                     all_good &= outcome.plan.report.iter().all(|(_, verdict)| is_good(verdict));
-                    let what = if outcome.done.is_empty() { "kept" } else { "made" };
+                    let what = if outcome.done.is_empty() { "kept" } else { "issued" };
                     (what, outcome.plan.report.into_iter().map(|(_, verdict)| verdict.to_string()).collect())
                 }
             };
             table.row([path.into_string(), what.into(), state]);
         }
-        output::print(&table.text())?;
-        if all_good { Ok(()) } else { Err(Failure::advise(NotAll, "the table says why")) }
+        output::print(&table.wrapped())?;
+        conclude(all_good, RunCode::CertificateRenewalFailed)
     }
 }

@@ -1,6 +1,7 @@
-//! The verb by which one authority follows another.
+//! `e2d pki rotate`: replaces a CA in three steps.
 
 use super::KeyType;
+use crate::cli::code::{Code, failure};
 use crate::cli::exit::Failure;
 use crate::cli::output;
 use camino::Utf8PathBuf;
@@ -11,34 +12,34 @@ use jiff::Timestamp;
 /// Arguments of `pki rotate`.
 #[derive(Debug, Clone, Args)]
 #[command(
-    after_help = "The steps are taken one after the other, each when the last one has reached all machines; nobody stops trusting anybody meanwhile. A step \
-    may be repeated, and one that comes too early is refused. Where gossip has no key of its own (`--gossip-key-file`), it is derived from that of \
-    the authority: give it one first.\n\n\
+    after_help = "Run trust, issue and drop in that order. Roll each step out to all machines before the next, so that \
+    TLS keeps working. A step is safe to repeat, and is refused if the previous one has not run. Set \
+    `--gossip-key-file` on all nodes first: otherwise the gossip key is derived from the CA key.\n\n\
     Example:\n  e2d pki rotate trust --ca-cert pki/ca.crt --ca-key pki/ca.key"
 )]
 pub struct RotateArgs {
-    /// The step
+    /// Rotation step
     #[arg(value_name = "STEP", value_enum)]
     pub step: Step,
-    /// Certificate of the authority
+    /// CA certificate
     #[arg(long, value_name = "FILE", default_value = "ca.crt")]
     pub ca_cert: Utf8PathBuf,
-    /// Private key of the authority
+    /// CA private key
     #[arg(long, value_name = "FILE", default_value = "ca.key")]
     pub ca_key: Utf8PathBuf,
-    /// Kind of key that the new one gets
+    /// Key algorithm of the new CA
     #[arg(long, value_name = "TYPE", value_enum, default_value_t)]
     pub key_type: KeyType,
 }
 
-/// A step of the way from one authority to the next.
+/// A step of a CA rotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Step {
-    /// Make a new authority, and trust both
+    /// Create a new CA and add it to the trust bundle
     Trust,
-    /// Let the new one issue
+    /// Sign new certificates with the new CA
     Issue,
-    /// Trust the former one no more
+    /// Remove the old CA from the trust bundle
     Drop,
 }
 
@@ -48,23 +49,23 @@ impl RotateArgs {
         let (step, done, next) = match self.step {
             Step::Trust => (
                 rotate::Step::Trust,
-                "both are trusted",
-                "bring the certificates to everybody who trusts them, and restart etcd node by node, which reads them only then; \
-                 then: e2d pki rotate issue",
+                "the old and new CAs are both trusted",
+                "copy the CA bundle to all nodes and clients, do a rolling restart of etcd to load it, then run `e2d \
+                 pki rotate issue`",
             ),
             Step::Issue => (
                 rotate::Step::Issue,
-                "the new one issues",
-                "have every certificate issued anew; then: e2d pki rotate drop",
+                "the new CA now signs certificates",
+                "reissue every certificate, then run `e2d pki rotate drop`",
             ),
             Step::Drop => (
                 rotate::Step::Drop,
-                "the former one is trusted no more",
-                "bring the certificate to everybody who trusts it",
+                "the old CA is no longer trusted",
+                "copy the CA certificate to all nodes and clients",
             ),
         };
-        let changed = rotate::step(&files, step, self.key_type.into(), now).map_err(Failure::failed)?;
-        let state = if changed { "" } else { ", as before" };
+        let changed = rotate::step(&files, step, self.key_type.into(), now).map_err(failure(Code::CaRotationFailed))?;
+        let state = if changed { "" } else { " (unchanged)" };
         output::print(&format!("{}: {done}{state}\nnext: {next}\n", self.ca_cert))
     }
 }

@@ -1,60 +1,59 @@
-//! What a restore begins with, and up to where it goes.
+//! Selects the snapshot and the target revision of a restore.
 
 use super::RestoreArgs;
+use crate::cli::code::Code;
 use crate::cli::exit::Failure;
-use crate::cli::snapshot::{ArchiveRef, Shelf, exit_of, short};
+use crate::cli::snapshot::{ArchiveRef, Catalog, short, store_failure};
 use e2d_backup::catalogue::{Contents, Listed};
 use e2d_backup::segment::{self, Chain, SegmentName};
 use e2d_backup::store::StoreError;
 use e2d_core::id::Revision;
 use jiff::Timestamp;
 
-/// An archive, and a revision that it leads to.
+/// A snapshot, and the revision to reach with its deltas.
 #[derive(Clone, Copy)]
 pub(super) struct Source<'a> {
     pub(super) listed: &'a Listed,
     pub(super) revision: Revision,
 }
 
-/// There is nothing where a restore may start from. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 enum SourceError {
-    #[error("no archive in {store} holds revision {revision} or an earlier one")]
+    #[error("{store} has no snapshot at or before revision {revision}")]
     Revision { store: String, revision: Revision },
-    #[error("no archive in {store} was taken at {at} or earlier")]
+    #[error("{store} has no snapshot at or before {at}")]
     Instant { store: String, at: Timestamp },
-    #[error("{at} is yet to come: it is {now}")]
+    #[error("{at} is in the future; the current time is {now}")]
     Future { at: Timestamp, now: Timestamp },
-    #[error("revision {wanted} cannot be had: what was recorded leads from archive {archive} to revision {reaches}")]
+    #[error("cannot reach revision {wanted}: the deltas of snapshot {archive} end at revision {reaches}")]
     Short { archive: String, wanted: Revision, reaches: Revision },
-    #[error("the recorded changes cannot be listed")]
+    #[error("cannot list the deltas")]
     List(#[source] StoreError),
 }
 
 impl RestoreArgs {
-    /// What to restore: one archive as it is, or whatever leads to the revision or the instant that was asked for, or as far as there is anything.
-    pub(super) async fn source<'a>(&self, from: &'a Shelf) -> Result<Source<'a>, Failure> {
+    /// Resolves `--revision`, `--at` or the snapshot argument. A snapshot ID is restored without deltas.
+    pub(super) async fn source<'a>(&self, from: &'a Catalog) -> Result<Source<'a>, Failure> {
         match (self.revision, self.at, &self.archive) {
             (Some(wanted), ..) => {
                 let listed = self.newest(from, |listed| listed.revision() <= wanted)?;
-                let Chain { reaches, .. } = way(from, listed, wanted, |_| true).await?;
+                let Chain { reaches, .. } = deltas(from, listed, wanted, |_| true).await?;
                 if reaches >= wanted {
                     return Ok(Source { listed, revision: wanted });
                 }
                 let error = SourceError::Short { archive: short(&listed.archive), wanted, reaches };
-                Err(Failure::advise(error, format!("`--revision {reaches}` is the last one before it that can be had")))
+                let hint = format!("use `--revision {reaches}`, the closest earlier revision");
+                Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable))
             }
             (_, Some(at), _) => {
                 let now = Timestamp::now();
                 if at > now {
-                    return Err(Failure::advise(
-                        SourceError::Future { at, now },
-                        "a time without a zone is taken as UTC",
-                    ));
+                    let (error, hint) = (SourceError::Future { at, now }, "check the date and UTC offset of --at");
+                    return Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable));
                 }
                 let listed = self.newest(from, |listed| listed.archive.manifest.created_at <= at)?;
-                let way = way(from, listed, Revision(i64::MAX), |name| name.instant() <= at).await?;
-                Ok(Source { listed, revision: way.reaches })
+                let deltas = deltas(from, listed, Revision(i64::MAX), |name| name.instant() <= at).await?;
+                Ok(Source { listed, revision: deltas.reaches })
             }
             (_, _, Some(archive @ ArchiveRef::Prefix(_))) => {
                 let listed = from.find_good(archive)?;
@@ -67,8 +66,8 @@ impl RestoreArgs {
         }
     }
 
-    /// The newest good archive of those that fit.
-    fn newest<'a>(&self, from: &'a Shelf, fits: impl Fn(&Listed) -> bool) -> Result<&'a Listed, Failure> {
+    /// Returns the latest verified snapshot that satisfies `fits`.
+    fn newest<'a>(&self, from: &'a Catalog, fits: impl Fn(&Listed) -> bool) -> Result<&'a Listed, Failure> {
         let store = || from.store.describe();
         let archives: Vec<Listed> = from.contents.archives.iter().filter(|listed| fits(listed)).cloned().collect();
         if archives.is_empty() {
@@ -76,24 +75,23 @@ impl RestoreArgs {
                 (Some(revision), _) => SourceError::Revision { store: store(), revision },
                 (None, at) => SourceError::Instant { store: store(), at: at.unwrap_or_default() },
             };
-            return Err(Failure::advise(error, "`e2d snapshot list` shows which there are"));
+            let hint = "choose a later point; `e2d snapshot list` shows the available snapshots";
+            return Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable));
         }
         let chosen = from.newest_then(&Contents { archives, ..Contents::default() })?.archive.id;
         from.find_good(&ArchiveRef::Prefix(chosen.to_string()))
     }
 }
 
-/// How far those of the changes lead on from an archive that may count.
-async fn way(
-    shelf: &Shelf,
+/// Returns the contiguous deltas after a snapshot that satisfy `counts`, up to `wanted`.
+async fn deltas(
+    catalog: &Catalog,
     listed: &Listed,
     wanted: Revision,
     counts: impl Fn(&SegmentName) -> bool,
 ) -> Result<Chain, Failure> {
-    let names = segment::usable(&*shelf.store, &shelf.keys, listed.stream(), listed.revision()).await;
-    let names = names.map_err(|error| {
-        let hint = "name an archive, to restore that one as it is";
-        Failure::with_hint(exit_of(error.disposition()), SourceError::List(error), hint)
-    })?;
+    let names = segment::usable(&*catalog.store, &catalog.keys, listed.stream(), listed.revision()).await;
+    let hint = "retry, or pass a snapshot ID to restore without deltas";
+    let names = names.map_err(|error| store_failure(error, SourceError::List, hint))?;
     Ok(Chain::find(names.into_keys().filter(counts).collect(), listed.revision(), wanted))
 }

@@ -1,9 +1,8 @@
-//! What is on the shelf: the store's catalogue, and the one archive that somebody means.
-//!
-//! It works without the daemon, on what the store itself shows.
+//! Reads the backup store's catalog and resolves snapshot references, without the daemon.
 
 use super::ArchiveRef;
-use super::progress::Watched;
+use super::progress::ProgressStore;
+use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
 use crate::config::Site;
@@ -19,28 +18,27 @@ use e2d_core::lineage::{DecodeError, Lineage};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// How many candidates an error names.
-const NAMED: usize = 10;
-/// How many digits of an id are shown.
+/// Maximum number of snapshots listed in a hint.
+const MAX_CANDIDATES: usize = 10;
+/// Length of an abbreviated snapshot ID.
 pub(in crate::cli) const SHOWN_DIGITS: usize = 12;
 
-/// A store that was read.
-pub(in crate::cli) struct Shelf {
-    /// The store; large reads through it are shown.
+/// An open backup store and its contents.
+pub(in crate::cli) struct Catalog {
+    /// The store, with download progress reporting.
     pub(in crate::cli) store: Arc<dyn Store>,
-    /// What its archives are encrypted with.
+    /// The master keys.
     pub(in crate::cli) keys: Keys,
-    /// Everything in it.
     pub(in crate::cli) contents: Contents,
     lineage: Result<Option<Lineage>, DecodeError>,
 }
 
-/// An archive that was named.
+/// A snapshot with a readable manifest.
 #[derive(Clone, Copy)]
 pub(in crate::cli) enum Item<'a> {
-    /// Its manifest is good.
+    /// Not known to be damaged.
     Good(&'a Listed),
-    /// So is this one's, but it cannot be restored.
+    /// Cannot be restored.
     Damaged(&'a Archive, &'a Damaged),
 }
 
@@ -53,28 +51,27 @@ impl<'a> Item<'a> {
     }
 }
 
-/// Why there is no such archive. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
-enum ShelfError {
-    #[error("no store of backups is configured")]
+enum CatalogError {
+    #[error("no backup store is configured")]
     NoStore,
-    #[error("the store of backups cannot be read")]
+    #[error("cannot read the backup store")]
     Store(#[source] StoreError),
-    #[error("the lineage object in {store} cannot be used")]
+    #[error("cannot decode the lineage object in {store}")]
     Lineage { store: String, source: DecodeError },
-    #[error("no archive in {store} has an id that begins with {prefix}")]
+    #[error("no snapshot ID in {store} begins with {prefix}")]
     Unknown { store: String, prefix: String },
-    #[error("{count} archives in {store} have ids that begin with {prefix}")]
+    #[error("{count} snapshot IDs in {store} begin with {prefix}")]
     Ambiguous { store: String, prefix: String, count: usize },
-    #[error("no archive in {store} is known to be good")]
+    #[error("{store} has no usable verified snapshot")]
     NoneVerified { store: String },
-    #[error("{store} holds archives of {count} clusters, and no lineage that says which one is meant")]
+    #[error("{store} has snapshots of {count} clusters and no lineage object to select one")]
     Several { store: String, count: usize },
-    #[error("archive {id} is damaged: {reason}")]
+    #[error("snapshot {id} is damaged: {reason}")]
     Damaged { id: String, reason: String },
 }
 
-/// The exit code that a failing store deserves.
+/// Maps a store error's disposition to an exit code.
 pub(in crate::cli) fn exit_of(disposition: Disposition) -> Exit {
     match disposition {
         Disposition::Retry | Disposition::LookAgain => Exit::TryAgain,
@@ -82,35 +79,47 @@ pub(in crate::cli) fn exit_of(disposition: Disposition) -> Exit {
     }
 }
 
-fn unreadable(error: StoreError) -> Failure {
-    let exit = exit_of(error.disposition());
-    let hint = match &error {
-        StoreError::Denied { .. } => "run this as the user that e2d runs as, and with its credentials",
-        _ => "is the store that --snapshot-url names there, and mounted?",
-    };
-    Failure::with_hint(exit, ShelfError::Store(error), hint)
+/// Reports a store error, wrapped by `context`, with the matching exit code and reason code.
+pub(in crate::cli) fn store_failure<E>(error: StoreError, context: impl FnOnce(StoreError) -> E, hint: &str) -> Failure
+where
+    E: std::error::Error + Send + Sync + 'static,
+{
+    let (exit, code) = (exit_of(error.disposition()), store::trouble(&error).code());
+    Failure::with_hint(exit, context(error), hint).reason(code)
 }
 
-/// The first digits of an id.
+fn unreadable(error: StoreError) -> Failure {
+    let hint = match &error {
+        StoreError::Denied { .. } => "run this command with the daemon's user and credentials",
+        _ => "check that the backup store in --snapshot-url exists and is mounted or reachable",
+    };
+    store_failure(error, CatalogError::Store, hint)
+}
+
+/// Returns the abbreviated snapshot ID.
 pub(in crate::cli) fn short(archive: &Archive) -> String {
     archive.id.to_string().chars().take(SHOWN_DIGITS).collect()
 }
 
-/// Opens the store of a site, and reads the keys that its backups are encrypted with.
+/// Opens the backup store and loads the master keys.
 pub(in crate::cli) fn open(site: &Site) -> Result<(Arc<dyn Store>, Keys), Failure> {
-    let store = store::open(site)
-        .map_err(|error| Failure::with_hint(Exit::BadConfiguration, error, "name the store by its full path"))?;
+    let store = store::open(site).map_err(|error| {
+        Failure::with_hint(Exit::BadConfiguration, error, "use an absolute path in --snapshot-url")
+            .reason(RunCode::StorePathInvalid)
+    })?;
     let Some(store) = store else {
-        let hint = "name it by --snapshot-url, --config FILE or the variable E2D_SNAPSHOT_URL";
-        return Err(Failure::with_hint(Exit::BadConfiguration, ShelfError::NoStore, hint));
+        let hint = "pass --snapshot-url or --config, or set E2D_SNAPSHOT_URL";
+        return Err(Failure::with_hint(Exit::BadConfiguration, CatalogError::NoStore, hint)
+            .reason(CoreCode::StoreNotConfigured));
     };
+    let hint = "check --snapshot-key-file and --snapshot-passphrase-file";
     let keys = store::keys(site)
-        .map_err(|error| Failure::with_hint(Exit::BadConfiguration, error, "backups are encrypted with it"))?;
+        .map_err(|error| Failure::with_hint(Exit::BadConfiguration, error, hint).reason(RunCode::BackupKeyInvalid))?;
     Ok((store, keys))
 }
 
-impl Shelf {
-    /// Opens the store of a site and reads its catalogue. Nothing is made or written.
+impl Catalog {
+    /// Opens the backup store and reads its catalog. Writes nothing.
     pub(in crate::cli) async fn open(site: &Site) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
         let contents = catalogue::read(&store, &keys).await.map_err(unreadable)?;
@@ -118,18 +127,18 @@ impl Shelf {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
         };
-        Ok(Self { store: Arc::new(Watched::new(store)), keys, contents, lineage })
+        Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, lineage })
     }
 
-    /// The lineage object, if there is one and it can be read.
+    /// Returns the lineage object, if the store has one.
     pub(in crate::cli) fn lineage(&self) -> Result<Option<&Lineage>, Failure> {
         self.lineage.as_ref().map(Option::as_ref).map_err(|error| {
-            let error = ShelfError::Lineage { store: self.store.describe(), source: error.clone() };
-            Failure::advise(error, "use the e2d that wrote it, or a newer one")
+            let error = CatalogError::Lineage { store: self.store.describe(), source: error.clone() };
+            Failure::advise(error, "use the e2d version that wrote it, or a newer one").reason(CoreCode::StoreInvalid)
         })
     }
 
-    /// Every archive whose manifest can be read, newest first.
+    /// Returns all snapshots with a readable manifest, newest first.
     pub(in crate::cli) fn items(&self) -> Vec<Item<'_>> {
         let damaged = self.contents.damaged.iter();
         let damaged = damaged.filter_map(|bad| Some(Item::Damaged(bad.archive.as_deref()?, bad)));
@@ -138,7 +147,7 @@ impl Shelf {
         items
     }
 
-    /// The archive that is meant.
+    /// Resolves a snapshot reference.
     pub(in crate::cli) fn find(&self, named: &ArchiveRef, trust: Trust) -> Result<Item<'_>, Failure> {
         let prefix = match named {
             ArchiveRef::Newest => return self.newest(&self.contents, trust).map(Item::Good),
@@ -150,40 +159,38 @@ impl Shelf {
         let store = self.store.describe();
         match found.as_slice() {
             [one] => Ok(*one),
-            [] => Err(Failure::advise(ShelfError::Unknown { store, prefix }, candidates(&items, SHOWN_DIGITS))),
+            [] => Err(Failure::advise(CatalogError::Unknown { store, prefix }, candidates(&items, SHOWN_DIGITS))
+                .reason(CoreCode::SnapshotNotFound)),
             many => {
-                let count = many.len();
-                Err(Failure::advise(ShelfError::Ambiguous { store, prefix, count }, candidates(many, 64)))
+                let error = CatalogError::Ambiguous { store, prefix, count: many.len() };
+                Err(Failure::advise(error, candidates(many, 64)).reason(Code::SnapshotAmbiguous))
             }
         }
     }
 
-    /// The archive that is meant, if it may be restored.
+    /// Resolves a snapshot reference, and rejects a damaged snapshot.
     pub(in crate::cli) fn find_good(&self, named: &ArchiveRef) -> Result<&Listed, Failure> {
         match self.find(named, Trust::Verified)? {
             Item::Good(listed) => {
                 if listed.verified.is_none() {
-                    note(&format!("archive {} was never read back", short(&listed.archive)));
+                    note(&format!("snapshot {} has not been verified", short(&listed.archive)));
                 }
                 Ok(listed)
             }
             Item::Damaged(archive, Damaged { reason, .. }) => {
-                let error = ShelfError::Damaged { id: short(archive), reason: reason.clone() };
-                Err(Failure::advise(
-                    error,
-                    "`e2d snapshot list` shows others; `e2d snapshot verify` reads it once more",
-                ))
+                let error = CatalogError::Damaged { id: short(archive), reason: reason.clone() };
+                let hint = "choose another from `e2d snapshot list`, or recheck it with `e2d snapshot verify ID`";
+                Err(Failure::advise(error, hint).reason(CoreCode::SnapshotDamaged))
             }
         }
     }
 
-    /// The newest of some archives of this cluster, as a restore would choose it. What is newer and was
-    /// passed over is said.
+    /// Returns the snapshot in `contents` that a restore would choose, and reports newer ones that it skips.
     pub(in crate::cli) fn newest<'a>(&self, contents: &'a Contents, trust: Trust) -> Result<&'a Listed, Failure> {
         self.choose(contents, self.wanted(contents, trust)?)
     }
 
-    /// The newest of those up to some moment, by which the cluster may since have gone back.
+    /// Like [`Self::newest`], but includes history that a later restore discarded.
     pub(in crate::cli) fn newest_then<'a>(&self, contents: &'a Contents) -> Result<&'a Listed, Failure> {
         let wanted = self.wanted(contents, Trust::Verified)?;
         self.choose(contents, wanted.map(|wanted| Wanted { bounds: vec![], ..wanted }))
@@ -192,24 +199,25 @@ impl Shelf {
     fn choose<'a>(&self, contents: &'a Contents, wanted: Option<Wanted>) -> Result<&'a Listed, Failure> {
         let store = || self.store.describe();
         let Some(wanted) = wanted else {
-            return Err(none_verified(store(), "`e2d snapshot save` takes one"));
+            return Err(none_verified(store(), "take a snapshot with `e2d snapshot save`"));
         };
         let Choice { chosen, passed_over } = choose(contents, &wanted);
         for over in &passed_over {
-            note(&format!("{} is passed over: {}", over.name, over.why));
+            note(&format!("skipping {}: {}", over.name, over.why));
         }
         let hint = if self.contents.unreadable.is_empty() {
-            "read one back by `e2d snapshot verify ARCHIVE`, or name it"
+            "pass an ID from `e2d snapshot list`, or run `e2d snapshot verify ID` on a node"
         } else {
-            "those that cannot be read here may be good: give their key by --snapshot-key-file"
+            "some snapshots are unreadable; if they are encrypted, pass their key with --snapshot-key-file, \
+             --snapshot-passphrase-file or --snapshot-kms-key"
         };
         chosen.ok_or_else(|| none_verified(store(), hint))
     }
 
-    /// Whose archives are meant; `None` if there are none of anybody.
+    /// Returns the lineage and epoch to choose from; `None` if the store has neither a lineage nor snapshots.
     fn wanted(&self, contents: &Contents, trust: Trust) -> Result<Option<Wanted>, Failure> {
         if let Some(lineage) = self.lineage()? {
-            // What was found when it was read back counts, as in the choice itself.
+            // Use the verified revision, as `choose` does.
             let bounds = lineage.bounds(|archive| self.contents.find(archive).map(Listed::revision));
             let named = Some(lineage.named().collect());
             return Ok(Some(Wanted { lineage: lineage.lineage, epoch: lineage.epoch, bounds, named, trust }));
@@ -220,8 +228,8 @@ impl Shelf {
         match lineages.first() {
             None => Ok(None),
             Some(_) if lineages.len() > 1 => {
-                let error = ShelfError::Several { store: self.store.describe(), count: lineages.len() };
-                Err(Failure::advise(error, candidates(&self.items(), SHOWN_DIGITS)))
+                let error = CatalogError::Several { store: self.store.describe(), count: lineages.len() };
+                Err(Failure::advise(error, candidates(&self.items(), SHOWN_DIGITS)).reason(Code::SnapshotAmbiguous))
             }
             Some(lineage) => Ok(Some(Wanted { lineage: *lineage, epoch, bounds: vec![], named: None, trust })),
         }
@@ -229,21 +237,23 @@ impl Shelf {
 }
 
 fn none_verified(store: String, hint: &str) -> Failure {
-    Failure::advise(ShelfError::NoneVerified { store }, hint)
+    Failure::advise(CatalogError::NoneVerified { store }, hint).reason(Code::NoVerifiedSnapshot)
 }
 
-/// Some archives in one line.
+/// Lists snapshots for a hint.
 fn candidates(items: &[Item<'_>], digits: usize) -> String {
     let one = |item: &Item<'_>| {
         let archive = item.archive();
         let id: String = archive.id.to_string().chars().take(digits).collect();
         format!("{id} (epoch {}, revision {})", archive.manifest.epoch, archive.manifest.revision)
     };
-    let named: Vec<String> = items.iter().take(NAMED).map(one).collect();
+    let named: Vec<String> = items.iter().take(MAX_CANDIDATES).map(one).collect();
     match items.len() {
-        0 => "there is no archive".to_owned(),
-        count if count > NAMED => format!("there are {}, and {} more", named.join(", "), count - NAMED),
-        _ => format!("there are {}", named.join(", ")),
+        0 => "the backup store has no snapshots".to_owned(),
+        count if count > MAX_CANDIDATES => {
+            format!("choose from {}, and {} more", named.join(", "), count - MAX_CANDIDATES)
+        }
+        _ => format!("choose from {}", named.join(", ")),
     }
 }
 
@@ -255,18 +265,19 @@ mod tests {
     use crate::cli::snapshot::list;
     use e2d_backup::store::MemoryStore;
 
-    /// S22: a list that ends early says so, to people and to programs.
+    /// S22: both output formats report a truncated list.
     #[test]
     fn archives_that_are_not_looked_at_are_counted() {
         let contents = Contents { left_out: 7, ..Contents::default() };
-        let shelf = Shelf { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
-        let list = |format| list::list(&shelf, format).ok().unwrap();
-        assert!(list(Format::Table).contains("not looked at: 7 archives, all of them older"));
+        let catalog =
+            Catalog { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
+        let list = |format| list::list(&catalog, format).ok().unwrap();
+        assert!(list(Format::Table).contains("skipped: 7 older snapshots"));
         let rows: serde_json::Value = serde_json::from_str(&list(Format::Json)).unwrap();
         assert_eq!(rows[0]["state"], "not looked at");
     }
 
-    /// Two archives that cannot be told apart by what was said are both named, in full.
+    /// An ambiguous prefix lists the full ID of every match.
     #[test]
     fn who_means_two_archives_is_told_both() {
         let manifest = include_str!("../../../../backup/tests/data/golden/manifest-v1.json");
@@ -274,15 +285,16 @@ mod tests {
         let all = [archive(manifest), archive(&format!("{manifest} ")), archive(&format!("{manifest}  "))];
         let listed = |archive: &Archive| Listed { archive: archive.clone(), verified: None, drill: None, unread: None };
         let contents = Contents { archives: all.iter().map(listed).collect(), ..Contents::default() };
-        let shelf = Shelf { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
-        let Err(Failure::Other { complaints, .. }) = shelf.find(&ArchiveRef::Prefix(String::new()), Trust::Verified)
+        let catalog =
+            Catalog { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
+        let Err(Failure::Other { complaints, .. }) = catalog.find(&ArchiveRef::Prefix(String::new()), Trust::Verified)
         else {
             panic!("one was taken")
         };
         let [Complaint { error, hint }] = &complaints[..] else { panic!("{complaints:?}") };
-        assert!(error.to_string().starts_with("3 archives in "), "{error}");
+        assert!(error.to_string().starts_with("SnapshotAmbiguous: 3 snapshot IDs in "), "{error}");
         assert!(all.iter().all(|archive| hint.as_ref().unwrap().contains(&archive.id.to_string())), "{hint:?}");
         let one = ArchiveRef::Prefix(all[1].id.to_string());
-        assert_eq!(shelf.find(&one, Trust::Verified).ok().map(|item| item.archive().id), Some(all[1].id));
+        assert_eq!(catalog.find(&one, Trust::Verified).ok().map(|item| item.archive().id), Some(all[1].id));
     }
 }

@@ -1,7 +1,8 @@
-//! `snapshot import`: what another program backed up becomes the beginning of a cluster.
+//! `e2d snapshot import`: imports a Go e2d or etcdctl snapshot to bootstrap a cluster.
 
-use super::catalog::{Shelf, exit_of, short};
+use super::catalog::{Catalog, exit_of, short};
 use super::scratch;
+use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, print};
 use crate::config::Site;
@@ -14,41 +15,39 @@ use e2d_core::id::{LineageId, NodeId, Nonce};
 use e2d_core::observe::Others;
 use jiff::Timestamp;
 
-/// Why nothing was imported. What was in the store is as it was.
 #[derive(Debug, thiserror::Error)]
 enum RefusedError {
-    #[error("{store} holds lineage {lineage}: a cluster lives by it")]
+    #[error("{store} is already used by the cluster with lineage {lineage}")]
     Lineage { store: String, lineage: LineageId },
-    #[error("{0} holds archives")]
+    #[error("{0} already contains e2d snapshots")]
     Archives(String),
-    #[error("what was imported could not be read back")]
+    #[error("cannot verify the imported snapshot")]
     Check(#[source] CheckError),
-    #[error("what was imported is damaged: {0}")]
+    #[error("the imported snapshot is damaged: {0}")]
     Damaged(String),
 }
 
-/// Imports the backup that was named, or the newest beside which the archive will lie.
+/// Imports `source`, or else the latest Go e2d snapshot in the backup store.
 pub(super) async fn import(
     site: &Site,
     source: Option<&str>,
     old_ca_key: Option<&Utf8Path>,
     format: Format,
 ) -> Result<(), Failure> {
-    let shelf = Shelf::open(site).await?;
-    let store = || shelf.store.describe();
-    if let Some(lineage) = shelf.lineage()? {
+    let catalog = Catalog::open(site).await?;
+    let store = || catalog.store.describe();
+    if let Some(lineage) = catalog.lineage()? {
         let error = RefusedError::Lineage { store: store(), lineage: lineage.lineage };
-        return Err(Failure::advise(
-            error,
-            "name an empty store, or one with nothing but old backups, by --snapshot-url",
-        ));
+        let hint = "set --snapshot-url to a backup store that is empty or has only Go e2d backups";
+        return Err(Failure::advise(error, hint).reason(Code::StoreNotEmpty));
     }
-    // One that was broken off is no obstacle.
+    // An interrupted import does not block another attempt.
     let is_taken =
-        shelf.contents.archives.iter().any(|listed| listed.verified.is_some() || listed.stream().epoch.0 > 0);
-    if is_taken || shelf.contents.others() == Others::Ours {
-        let hint = "name another store by --snapshot-url; or, if they were only imported, move the folder archives/ out of this one";
-        return Err(Failure::advise(RefusedError::Archives(store()), hint));
+        catalog.contents.archives.iter().any(|listed| listed.verified.is_some() || listed.stream().epoch.0 > 0);
+    if is_taken || catalog.contents.others() == Others::Ours {
+        let hint = "use another --snapshot-url, or, if the snapshots come from an earlier import, move archives/ out \
+            of this store";
+        return Err(Failure::advise(RefusedError::Archives(store()), hint).reason(Code::StoreNotEmpty));
     }
     let found = match source {
         Some(source) => old::find(source, &site.aws).await,
@@ -57,18 +56,20 @@ pub(super) async fn import(
     let found = found.map_err(failed)?;
     let (name, scratch) = (found.name.clone(), scratch(site));
     let key = old_ca_key.or(site.ca_key.as_deref());
-    let archive = old::import(found, key, (&*shelf.store, &shelf.keys), &scratch).await.map_err(failed)?;
+    let archive = old::import(found, key, (&*catalog.store, &catalog.keys), &scratch).await.map_err(failed)?;
     let by = disk::identity(&site.data_dir)?.map_or(NodeId(0), |identity| identity.node);
     let (nonce, now) = (Nonce(rand::random()), Timestamp::now());
-    let check = archive::check(&*shelf.store, &shelf.keys, &archive, &scratch, by, nonce, now).await;
+    let check = archive::check(&*catalog.store, &catalog.keys, &archive, &scratch, by, nonce, now).await;
     let check = check.map_err(|error| {
         let exit = exit_of(error.disposition());
-        Failure::with_hint(exit, RefusedError::Check(error), "say it again: what is not verified counts for nothing")
+        Failure::with_hint(exit, RefusedError::Check(error), "retry the import; nodes ignore an unverified import")
+            .reason(CoreCode::SnapshotVerifyFailed)
     })?;
     let found = match check.outcome {
         Outcome::Sound(found) => found,
         Outcome::Damaged { reason } => {
-            return Err(Failure::advise(RefusedError::Damaged(reason), "say it again, or name another backup"));
+            let hint = "retry the import, or import another snapshot";
+            return Err(Failure::advise(RefusedError::Damaged(reason), hint).reason(CoreCode::SnapshotDamaged));
         }
     };
     print(&match format {
@@ -76,7 +77,7 @@ pub(super) async fn import(
             "id": archive.id, "from": name, "revision": found.revision, "keys": found.keys,
         }))?,
         Format::Table => format!(
-            "{}  imported from {name}: {} keys at revision {}; empty nodes begin with it\n",
+            "{}  imported from {name}: {} keys at revision {}; empty nodes will bootstrap from it\n",
             short(&archive),
             found.keys,
             found.revision
@@ -87,12 +88,12 @@ pub(super) async fn import(
 fn failed(error: ImportError) -> Failure {
     let hint = match &error {
         ImportError::Key { .. } | ImportError::Read { source: OldError::NoKey | OldError::OtherKey, .. } => {
-            "name the key of the etcd authority that the old cluster had, by --old-ca-key"
+            "pass the old cluster's etcd CA key with --old-ca-key"
         }
         ImportError::Read { source: OldError::Scratch { .. }, .. } => {
-            "it takes as much room as the database has: in the data folder of a node, else in TMPDIR"
+            "free up space for one copy of the database, in the node's data directory or else in TMPDIR"
         }
-        _ => "nothing was left behind; name a file, or a folder or bucket with backups of the program before",
+        _ => "nothing was imported; pass a snapshot file, or the URL of Go e2d's backups",
     };
-    Failure::with_hint(exit_of(error.disposition()), error, hint)
+    Failure::with_hint(exit_of(error.disposition()), error, hint).reason(CoreCode::ImportFailed)
 }

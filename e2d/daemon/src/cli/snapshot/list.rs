@@ -1,6 +1,6 @@
-//! How archives are shown.
+//! `e2d snapshot list` and `e2d snapshot show`.
 
-use super::catalog::{Item, Shelf};
+use super::catalog::{Catalog, Item};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, Table, json};
 use e2d_backup::archive::{Check, FOLDER, Manifest, Outcome};
@@ -8,12 +8,17 @@ use e2d_core::id::ArchiveId;
 use indicatif::BinaryBytes;
 use serde::Serialize;
 
-/// One line of a list.
+// Released values of the JSON field `state`. The table shows them under clearer names.
+const SKIPPED: &str = "not looked at";
+const GO_E2D: &str = "of the program before";
+const FOREIGN: &str = "not an archive";
+
+/// One entry of the backup store.
 #[derive(Serialize)]
 struct Row {
     #[serde(skip_serializing_if = "Option::is_none")]
     id: Option<ArchiveId>,
-    /// Where it lies in the store, without the endings of its parts.
+    /// The object key, without the extension.
     name: String,
     state: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -36,13 +41,7 @@ impl Row {
         let (state, reason, check) = match item {
             Item::Good(listed) => {
                 let state = if listed.verified.is_some() { "verified" } else { "not verified" };
-                let fault = || {
-                    listed
-                        .drill
-                        .as_ref()?
-                        .fault()
-                        .map(|fault| format!("it failed when it was restored for practice: {fault}"))
-                };
+                let fault = || listed.drill.as_ref()?.fault().map(|fault| format!("restore drill failed: {fault}"));
                 (state, listed.unread.clone().or_else(fault), listed.verified.clone())
             }
             Item::Damaged(_, bad) => ("damaged", Some(bad.reason.clone()), None),
@@ -52,7 +51,7 @@ impl Row {
         Self { id: Some(archive.id), name, state, reason, manifest, check, size_bytes: None }
     }
 
-    /// The revision that was found when it was read back, else the one that was claimed.
+    /// Returns the verified revision, or else the manifest's.
     fn revision(&self) -> Option<i64> {
         match self.check.as_ref().map(|check| &check.outcome) {
             Some(Outcome::Sound(found)) => Some(found.revision.0),
@@ -66,10 +65,16 @@ impl Row {
             Some(manifest) => Some(manifest.stored.size_bytes),
             None => self.size_bytes,
         };
+        let label = match self.state {
+            SKIPPED => "skipped",
+            GO_E2D => "Go e2d backup",
+            FOREIGN => "unknown object",
+            other => other,
+        };
         let state = match &self.reason {
-            Some(reason) => format!("{}: {reason}", self.state),
-            None if self.manifest.is_none() => format!("{}: {}", self.state, self.name),
-            None => self.state.to_owned(),
+            Some(reason) => format!("{label}: {reason}"),
+            None if self.manifest.is_none() => format!("{label}: {}", self.name),
+            None => label.to_owned(),
         };
         [
             self.id.map(|id| id.to_string().chars().take(super::catalog::SHOWN_DIGITS).collect()).unwrap_or_default(),
@@ -84,10 +89,10 @@ impl Row {
     }
 }
 
-/// Everything that is, or was, or may be a backup, newest first.
-pub(super) fn list(shelf: &Shelf, format: Format) -> Result<String, Failure> {
-    let contents = &shelf.contents;
-    let mut rows: Vec<Row> = shelf.items().into_iter().map(Row::of).collect();
+/// Renders all snapshots, newest first, followed by unusable and unknown objects.
+pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure> {
+    let contents = &catalog.contents;
+    let mut rows: Vec<Row> = catalog.items().into_iter().map(Row::of).collect();
     let named = |name: &dyn std::fmt::Display, reason: &str| format!("{name}: {reason}");
     let lost = contents.damaged.iter().filter(|bad| bad.archive.is_none());
     rows.extend(lost.map(|bad| Row::bare(bad.name.to_string(), "damaged", Some(named(&bad.name, &bad.reason)))));
@@ -97,14 +102,16 @@ pub(super) fn list(shelf: &Shelf, format: Format) -> Result<String, Failure> {
     );
     rows.extend(contents.incomplete.iter().map(|name| Row::bare(name.to_string(), "incomplete", None)));
     if contents.left_out > 0 {
-        let reason = format!("{} archives, all of them older than these", contents.left_out);
-        rows.push(Row::bare(FOLDER.to_owned(), "not looked at", Some(reason)));
+        let reason = format!("{} older snapshots", contents.left_out);
+        rows.push(Row::bare(FOLDER.to_owned(), SKIPPED, Some(reason)));
     }
-    rows.extend(contents.old.iter().map(|entry| Row {
-        size_bytes: Some(entry.size_bytes),
-        ..Row::bare(entry.key.to_string(), "of the program before", None)
-    }));
-    rows.extend(contents.foreign.iter().map(|key| Row::bare(key.to_string(), "not an archive", None)));
+    rows.extend(
+        contents
+            .old
+            .iter()
+            .map(|entry| Row { size_bytes: Some(entry.size_bytes), ..Row::bare(entry.key.to_string(), GO_E2D, None) }),
+    );
+    rows.extend(contents.foreign.iter().map(|key| Row::bare(key.to_string(), FOREIGN, None)));
     match format {
         Format::Json => json(&rows),
         Format::Table => {
@@ -112,12 +119,12 @@ pub(super) fn list(shelf: &Shelf, format: Format) -> Result<String, Failure> {
             for row in &rows {
                 table.row(row.cells());
             }
-            Ok(table.text())
+            Ok(table.wrapped())
         }
     }
 }
 
-/// All that is known of one archive.
+/// Renders one snapshot's metadata.
 pub(super) fn show(item: Item<'_>, format: Format) -> Result<String, Failure> {
     let row = Row::of(item);
     let Format::Table = format else { return json(&row) };
@@ -132,22 +139,22 @@ pub(super) fn show(item: Item<'_>, format: Format) -> Result<String, Failure> {
         ("taken", format!("{:.0} from etcd {}", manifest.created_at, manifest.etcd_version)),
         ("cluster", format!("{}, member {}, node {}", manifest.cluster_id, manifest.member_id, manifest.node_id)),
         (
-            "claims",
+            "position",
             format!("revision {}, term {}, index {}", manifest.revision, manifest.raft_term, manifest.raft_index),
         ),
-        ("size", format!("{}, digest {}", sized(manifest.plain.size_bytes), manifest.plain.sha256)),
-        ("stored", format!("{}, digest {}", sized(manifest.stored.size_bytes), manifest.stored.sha256)),
+        ("size", format!("{}, sha256 {}", sized(manifest.plain.size_bytes), manifest.plain.sha256)),
+        ("stored", format!("{}, sha256 {}", sized(manifest.stored.size_bytes), manifest.stored.sha256)),
     ];
     if let Some(check) = &row.check {
         lines.push(("verified", format!("{:.0} by node {}", check.checked_at, check.by)));
-        lines.push(("holds", holds(&check.outcome)));
+        lines.push(("contents", summary(&check.outcome)));
     }
     let lines: Vec<String> = lines.into_iter().map(|(title, what)| format!("{title:<9} {what}")).collect();
     Ok(lines.join("\n") + "\n")
 }
 
-/// What was found in an archive, in words.
-pub(in crate::cli) fn holds(outcome: &Outcome) -> String {
+/// Summarizes a verification result.
+pub(in crate::cli) fn summary(outcome: &Outcome) -> String {
     match outcome {
         Outcome::Damaged { reason } => format!("damaged: {reason}"),
         Outcome::Sound(found) => format!(

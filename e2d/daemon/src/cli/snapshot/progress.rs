@@ -1,5 +1,4 @@
-//! Shows how far a large read has come: a bar on a terminal, a line now and then elsewhere; and that the daemon is still
-//! at what it was told, of which it says nothing before its end.
+//! Progress of downloads and long requests: a bar on a terminal, periodic lines otherwise.
 
 use crate::cli::output::note;
 use crate::status::text::duration;
@@ -12,32 +11,32 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, ReadBuf};
 
-/// How often a line is written where there is no terminal.
+/// Interval between progress lines.
 const LINE_EVERY: Duration = Duration::from_secs(10);
 const BAR: &str = "{wide_bar} {binary_bytes} of {binary_total_bytes}, {binary_bytes_per_sec}, {eta} left";
 
-/// Waits for what the daemon does, and has it `said` now and then for how long that goes on.
-pub(super) async fn patiently<T>(work: impl Future<Output = T>, said: impl Fn(&str)) -> T {
+/// Awaits `work`, periodically calling `report` with the elapsed time.
+pub(super) async fn with_progress<T>(work: impl Future<Output = T>, report: impl Fn(&str)) -> T {
     let (began, mut work) = (tokio::time::Instant::now(), pin!(work));
     loop {
         match tokio::time::timeout(LINE_EVERY, &mut work).await {
             Ok(done) => return done,
-            Err(_) => said(&duration(began.elapsed().as_secs())),
+            Err(_) => report(&duration(began.elapsed().as_secs())),
         }
     }
 }
 
-/// A store whose large reads are shown on standard error.
+/// A backup store that reports download progress on stderr.
 #[derive(Debug)]
-pub(super) struct Watched(Arc<dyn Store>);
+pub(super) struct ProgressStore(Arc<dyn Store>);
 
-impl Watched {
+impl ProgressStore {
     pub(super) fn new(store: Arc<dyn Store>) -> Self {
         Self(store)
     }
 }
 
-impl Store for Watched {
+impl Store for ProgressStore {
     fn describe(&self) -> String {
         self.0.describe()
     }
@@ -76,7 +75,7 @@ impl Store for Watched {
         Box::pin(async move {
             let opened = self.0.get_stream(key, span).await?;
             Ok(opened.map(|Download { size_bytes, body }| {
-                let body = Shown::new(body, span.start_bytes, size_bytes);
+                let body = ProgressReader::new(body, span.start_bytes, size_bytes);
                 Download { size_bytes, body: Box::new(body) }
             }))
         })
@@ -87,13 +86,13 @@ impl Store for Watched {
     }
 }
 
-struct Shown {
+struct ProgressReader {
     body: Box<dyn AsyncRead + Send + Unpin>,
     bar: ProgressBar,
-    said: Instant,
+    reported_at: Instant,
 }
 
-impl Shown {
+impl ProgressReader {
     fn new(body: Box<dyn AsyncRead + Send + Unpin>, start_bytes: u64, size_bytes: u64) -> Self {
         // It is hidden where standard error is no terminal.
         let bar = ProgressBar::new(size_bytes);
@@ -101,20 +100,20 @@ impl Shown {
             bar.set_style(style);
         }
         bar.set_position(start_bytes);
-        Self { body, bar, said: Instant::now() }
+        Self { body, bar, reported_at: Instant::now() }
     }
 
-    fn came(&mut self, bytes: usize) {
+    fn advance(&mut self, bytes: usize) {
         self.bar.inc(bytes as u64);
-        if self.bar.is_hidden() && self.said.elapsed() >= LINE_EVERY {
-            self.said = Instant::now();
+        if self.bar.is_hidden() && self.reported_at.elapsed() >= LINE_EVERY {
+            self.reported_at = Instant::now();
             let (done, all) = (BinaryBytes(self.bar.position()), BinaryBytes(self.bar.length().unwrap_or_default()));
-            note(&format!("{done} of {all} read, {} a second", BinaryBytes(self.bar.per_sec() as u64)));
+            note(&format!("downloaded {done} of {all} at {}/s", BinaryBytes(self.bar.per_sec() as u64)));
         }
     }
 }
 
-impl AsyncRead for Shown {
+impl AsyncRead for ProgressReader {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -123,13 +122,13 @@ impl AsyncRead for Shown {
         let before = buffer.filled().len();
         let polled = Pin::new(&mut self.body).poll_read(cx, buffer);
         if let Poll::Ready(Ok(())) = &polled {
-            self.came(buffer.filled().len() - before);
+            self.advance(buffer.filled().len() - before);
         }
         polled
     }
 }
 
-impl Drop for Shown {
+impl Drop for ProgressReader {
     fn drop(&mut self) {
         self.bar.finish_and_clear();
     }
@@ -144,9 +143,9 @@ mod tests {
     async fn whoever_waits_long_is_told_so() {
         let told = RefCell::new(Vec::new());
         let say = |span: &str| told.borrow_mut().push(span.to_owned());
-        patiently(tokio::time::sleep(Duration::from_secs(9)), say).await;
+        with_progress(tokio::time::sleep(Duration::from_secs(9)), say).await;
         assert_eq!(*told.borrow(), [""; 0]);
-        patiently(tokio::time::sleep(Duration::from_secs(65)), say).await;
+        with_progress(tokio::time::sleep(Duration::from_secs(65)), say).await;
         assert_eq!(*told.borrow(), ["10 s", "20 s", "30 s", "40 s", "50 s", "1 min"]);
     }
 }

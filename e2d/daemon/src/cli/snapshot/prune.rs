@@ -1,6 +1,7 @@
-//! `snapshot prune`: what no rule keeps.
+//! `e2d snapshot prune`: deletes backups that are outside the retention policy.
 
-use super::catalog::{Shelf, exit_of};
+use super::catalog::{Catalog, store_failure};
+use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, print};
 use crate::config::Site;
@@ -8,66 +9,66 @@ use e2d_backup::retention;
 use e2d_backup::store::StoreError;
 use serde::Serialize;
 
-/// Why nothing was deleted, or not everything.
 #[derive(Debug, thiserror::Error)]
 enum PruneError {
-    #[error("{0} holds no lineage, so that nobody can tell what is still needed")]
+    #[error("{0} has no lineage object, so e2d cannot determine which backups are still needed")]
     NoLineage(String),
-    #[error("the store of backups cannot be read")]
+    #[error("cannot read the backup store")]
     Find(#[source] StoreError),
-    #[error("not everything was deleted")]
+    #[error("cannot delete all expired backups")]
     Delete(#[source] StoreError),
     #[error("nothing was deleted")]
-    NotTold,
+    NotConfirmed,
 }
 
-/// What may go, and whether it went.
+/// The expired backups, and whether they were deleted.
 #[derive(Serialize)]
-struct Picture {
+struct Preview {
     archives: Vec<String>,
-    /// What writers that died have left.
+    /// Incomplete uploads.
     remains: Vec<String>,
-    /// How many pieces of recorded changes.
+    /// Number of deltas.
     segments: usize,
     done: bool,
 }
 
-/// Shows what may go, and deletes it if it is told to.
+/// Lists the expired backups, and deletes them if `yes` is set.
 pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format) -> Result<(), Failure> {
-    let shelf = Shelf::open(site).await?;
-    let Some(lineage) = shelf.lineage()? else {
-        let hint = "`e2d snapshot list` shows what there is";
-        return Err(Failure::with_hint(Exit::Failed, PruneError::NoLineage(shelf.store.describe()), hint));
+    let catalog = Catalog::open(site).await?;
+    let Some(lineage) = catalog.lineage()? else {
+        let hint = "check --snapshot-url; `e2d snapshot list` shows the store's contents";
+        return Err(Failure::with_hint(Exit::Failed, PruneError::NoLineage(catalog.store.describe()), hint)
+            .reason(CoreCode::LineageMissing));
     };
-    let (now, hint) = (jiff::Timestamp::now(), "say it again: what is gone is gone, and the rest is found anew");
-    let found = retention::find(&*shelf.store, &shelf.contents, lineage, now, &site.keep).await;
-    let found =
-        found.map_err(|error| Failure::with_hint(exit_of(error.disposition()), PruneError::Find(error), hint))?;
+    let (now, hint) = (jiff::Timestamp::now(), "retry; pruning is safe to repeat");
+    let found = retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await;
+    let found = found.map_err(|error| store_failure(error, PruneError::Find, hint))?;
     if yes {
-        let deleted = retention::delete(&shelf.store, &found, lineage).await;
-        deleted.map_err(|error| Failure::with_hint(exit_of(error.disposition()), PruneError::Delete(error), hint))?;
+        let deleted = retention::delete(&catalog.store, &found, lineage).await;
+        deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
     }
     let names = |names: &[e2d_backup::archive::ArchiveName]| names.iter().map(ToString::to_string).collect();
-    let picture = Picture {
+    let preview = Preview {
         archives: names(&found.archives),
         remains: names(&found.remains),
         segments: found.segments.len(),
         done: yes,
     };
     print(&match format {
-        Format::Json => json(&picture)?,
-        Format::Table => table(&picture),
+        Format::Json => json(&preview)?,
+        Format::Table => table(&preview),
     })?;
     if yes || dry_run || found.is_empty() {
         return Ok(());
     }
-    Err(Failure::advise(PruneError::NotTold, "say --yes to do it, or --dry-run to only look"))
+    Err(Failure::advise(PruneError::NotConfirmed, "add --yes to delete these backups, or --dry-run to only list them")
+        .reason(Code::ConfirmationRequired))
 }
 
-fn table(picture: &Picture) -> String {
-    let goes = if picture.done { "deleted" } else { "may go" };
-    let archives = picture.archives.iter().map(|name| format!("{goes}  {name}\n"));
-    let remains = picture.remains.iter().map(|name| format!("{goes}  {name}, which was never finished\n"));
-    let segments = format!("{goes}  {} pieces of recorded changes\n", picture.segments);
+fn table(preview: &Preview) -> String {
+    let action = if preview.done { "deleted" } else { "would delete" };
+    let archives = preview.archives.iter().map(|name| format!("{action}  {name}\n"));
+    let remains = preview.remains.iter().map(|name| format!("{action}  {name} (incomplete)\n"));
+    let segments = format!("{action}  {} deltas\n", preview.segments);
     archives.chain(remains).chain([segments]).collect()
 }

@@ -1,6 +1,7 @@
-//! `snapshot rewrap`: another master key, and the same archives.
+//! `e2d snapshot rewrap`: re-encrypts data keys with a new master key.
 
-use super::catalog::{Shelf, exit_of};
+use super::catalog::{Catalog, store_failure};
+use crate::cli::code::Code;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
 use crate::config::Site;
@@ -10,18 +11,17 @@ use e2d_backup::{secrets, segment};
 use e2d_support::error::chain;
 use serde::Serialize;
 
-/// Why not all is done. What was done stays.
 #[derive(Debug, thiserror::Error)]
 enum RewrapError {
-    #[error("no master key is given that the keys of backups could be wrapped by")]
+    #[error("no backup master key is configured")]
     NoKey,
-    #[error("the keys of recorded changes and of secrets cannot be listed")]
+    #[error("cannot list the data keys of deltas and secrets")]
     Unlisted(#[source] StoreError),
-    #[error("{0} keys are as they were")]
+    #[error("{0} data keys were not rewrapped")]
     Left(usize),
 }
 
-/// How many archives came to what.
+/// Number of data keys per outcome.
 #[derive(Serialize)]
 struct Count {
     master_key: String,
@@ -31,17 +31,19 @@ struct Count {
     failed: usize,
 }
 
-/// Wraps the keys of all archives by the first master key.
+/// Wraps every data key with the first master key.
 pub(super) async fn all(mut site: Site, format: Format) -> Result<(), Failure> {
-    // What is not encrypted is no obstacle here.
+    // Accept unencrypted snapshots, so that they are counted.
     site.archive_keys.encrypts = false;
-    let shelf = Shelf::open(&site).await?;
-    let Some(master_key) = shelf.keys.first() else {
-        let hint = "name the new file before the former one: --snapshot-key-file new.key,former.key";
-        return Err(Failure::with_hint(Exit::BadConfiguration, RewrapError::NoKey, hint));
+    let catalog = Catalog::open(&site).await?;
+    let Some(master_key) = catalog.keys.first() else {
+        let hint = "list the new key before the old one: --snapshot-key-file new.key,old.key";
+        return Err(
+            Failure::with_hint(Exit::BadConfiguration, RewrapError::NoKey, hint).reason(Code::MasterKeyRequired)
+        );
     };
     let mut count = Count { master_key, rewrapped: 0, as_before: 0, not_encrypted: 0, failed: 0 };
-    for closed in &shelf.contents.unreadable {
+    for closed in &catalog.contents.unreadable {
         note(&format!("{}: {}", closed.name, closed.reason));
         count.failed += 1;
     }
@@ -54,30 +56,26 @@ pub(super) async fn all(mut site: Site, format: Format) -> Result<(), Failure> {
             count.failed += 1;
         }
     };
-    for item in shelf.items() {
-        tally(shelf.keys.rewrap(&*shelf.store, item.archive()).await);
+    for item in catalog.items() {
+        tally(catalog.keys.rewrap(&*catalog.store, item.archive()).await);
     }
-    let unlisted = |error: StoreError| {
-        let hint = "say it again: what is done is left alone";
-        Failure::with_hint(exit_of(error.disposition()), RewrapError::Unlisted(error), hint)
-    };
-    let of_segments = segment::key_places(&*shelf.store).await.map_err(unlisted)?.into_iter().map(|(_, place)| place);
-    let of_secrets = secrets::key_places(&*shelf.store).await.map_err(unlisted)?;
+    let unlisted = |error| store_failure(error, RewrapError::Unlisted, "retry; keys that are done are skipped");
+    let of_segments = segment::key_places(&*catalog.store).await.map_err(unlisted)?.into_iter().map(|(_, place)| place);
+    let of_secrets = secrets::key_places(&*catalog.store).await.map_err(unlisted)?;
     for place in of_segments.chain(of_secrets) {
-        tally(shelf.keys.rewrap_place(&*shelf.store, &place).await);
+        tally(catalog.keys.rewrap_place(&*catalog.store, &place).await);
     }
     let Count { master_key, rewrapped, as_before, not_encrypted, failed } = &count;
     print(&match format {
         Format::Json => json(&count)?,
         Format::Table => format!(
-            "{rewrapped} keys wrapped by {master_key}, {as_before} were before, {not_encrypted} archives are not encrypted\n"
+            "{rewrapped} keys wrapped by {master_key}, {as_before} already current, {not_encrypted} snapshots not \
+             encrypted\n"
         ),
     })?;
     if *failed == 0 {
         return Ok(());
     }
-    Err(Failure::advise(
-        RewrapError::Left(*failed),
-        "keep the former master keys, and name all of them behind the new one",
-    ))
+    let hint = "keep the old master keys, list them all after the new one, and retry";
+    Err(Failure::advise(RewrapError::Left(*failed), hint).reason(Code::RewrapIncomplete))
 }

@@ -1,8 +1,9 @@
 //! `e2d snapshot verify`.
 
-use super::catalog::{Item, Shelf, exit_of, short};
-use super::drill::{self, Practice};
-use super::{holds, scratch};
+use super::catalog::{Catalog, Item, exit_of, short};
+use super::drill::{self, DrillReport};
+use super::{scratch, summary};
+use crate::cli::code::CoreCode;
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, note, print};
 use crate::config::Site;
@@ -16,18 +17,18 @@ use std::time::Duration;
 
 #[derive(Debug, thiserror::Error)]
 enum VerifyError {
-    #[error("archive {0} is damaged")]
+    #[error("snapshot {0} is damaged")]
     Damaged(String),
-    #[error("archive {0} failed when it was restored for practice")]
-    Unfit(String),
-    #[error("archive {0} could not be read back")]
+    #[error("snapshot {0} failed the restore drill")]
+    DrillFailed(String),
+    #[error("cannot verify snapshot {0}")]
     Check(String, #[source] CheckError),
 }
 
-/// Reads an archive back. On a node the outcome is recorded in the store, so that a restore can rely on
-/// it; elsewhere, and where the store takes nothing, it is only shown. With a revision to reach it is restored for practice as well.
+/// Verifies a snapshot, and runs a restore drill up to `reaches` if that is set. On a node with a writable backup
+/// store, the result is recorded there for later restores.
 pub(super) async fn verify(
-    shelf: &Shelf,
+    catalog: &Catalog,
     item: Item<'_>,
     site: &Site,
     reaches: Option<Revision>,
@@ -37,60 +38,62 @@ pub(super) async fn verify(
     let scratch = scratch(site);
     let failed = |error: CheckError| {
         let exit = exit_of(error.disposition());
-        let hint = "a read-back takes as much room on the local disk as the database has: in the data folder of a \
-                    node, else in TMPDIR";
-        Failure::with_hint(exit, VerifyError::Check(short(archive), error), hint)
+        let hint = "verification needs free disk space for one copy of the database, in the node's data directory or \
+            else in TMPDIR";
+        Failure::with_hint(exit, VerifyError::Check(short(archive), error), hint).reason(CoreCode::SnapshotVerifyFailed)
     };
-    let outcome = archive::read_back(&*shelf.store, &shelf.keys, archive, &scratch).await.map_err(failed)?;
+    let outcome = archive::read_back(&*catalog.store, &catalog.keys, archive, &scratch).await.map_err(failed)?;
     let identity = disk::identity(&site.data_dir)?;
     let recorded = match &identity {
         None => {
-            note("the outcome is not recorded in the store: this is not done on a node, which --data-dir would name");
+            note("the result is not recorded in the backup store; to record it, run this on a node with --data-dir");
             false
         }
         Some(identity) => {
             let nonce = Nonce(rand::random());
             let now = Timestamp::now();
-            let done = archive::record(&*shelf.store, archive, outcome.clone(), identity.node, nonce, now).await;
-            done.map_err(|error| note(&format!("the outcome is not recorded: {}", chain(&error)))).is_ok()
+            let done = archive::record(&*catalog.store, archive, outcome.clone(), identity.node, nonce, now).await;
+            done.map_err(|error| note(&format!("the result is not recorded in the backup store: {}", chain(&error))))
+                .is_ok()
         }
     };
-    let practice = match (&outcome, reaches) {
+    let report = match (&outcome, reaches) {
         (Outcome::Sound(found), Some(reaches)) => {
-            let practice = drill::restore(shelf, archive, reaches.max(found.revision), site).await?;
+            let report = drill::restore(catalog, archive, reaches.max(found.revision), site).await?;
             if let Some(identity) = identity.filter(|_| recorded) {
-                record_drill(shelf, archive, &practice, identity.node).await;
+                record_drill(catalog, archive, &report, identity.node).await;
             }
-            Some(practice)
+            Some(report)
         }
         _ => None,
     };
-    print(&verdict(item, &outcome, practice.as_ref(), recorded, format)?)?;
-    let others = "it will not be restored; `e2d snapshot list` shows which others there are";
-    match (outcome, practice.map(|practice| practice.result)) {
-        (Outcome::Damaged { .. }, _) => Err(Failure::advise(VerifyError::Damaged(short(archive)), others)),
-        (_, Some(DrillResult::Failed { .. })) => Err(Failure::advise(VerifyError::Unfit(short(archive)), others)),
-        _ => Ok(()),
-    }
+    print(&verdict(item, &outcome, report.as_ref(), recorded, format)?)?;
+    let (error, code) = match (outcome, report.map(|report| report.result)) {
+        (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(short(archive)), CoreCode::SnapshotDamaged),
+        (_, Some(DrillResult::Failed { .. })) => (VerifyError::DrillFailed(short(archive)), CoreCode::DrillFailed),
+        _ => return Ok(()),
+    };
+    let hint = "choose another snapshot from `e2d snapshot list`, or take a new one with `e2d snapshot save`";
+    Err(Failure::advise(error, hint).reason(code))
 }
 
-/// Tells all nodes what came of it, if it was compared: else a drill is as due as it was.
-async fn record_drill(shelf: &Shelf, archive: &archive::Archive, practice: &Practice, by: NodeId) {
-    let Practice { revision, result, uncompared } = practice;
+/// Records the drill in the backup store. A pass without a comparison is skipped, so the scheduled drill stays due.
+async fn record_drill(catalog: &Catalog, archive: &archive::Archive, report: &DrillReport, by: NodeId) {
+    let DrillReport { revision, result, uncompared } = report;
     if uncompared.is_some() && matches!(result, DrillResult::Equal(_)) {
         return;
     }
     let drill = Drill { ended_at: Timestamp::now(), by, revision: *revision, result: result.clone() };
-    if let Err(error) = archive::record_drill(&*shelf.store, archive, &drill, Nonce(rand::random())).await {
-        note(&format!("what came of the drill is not recorded: {}", chain(&error)));
+    if let Err(error) = archive::record_drill(&*catalog.store, archive, &drill, Nonce(rand::random())).await {
+        note(&format!("the drill result is not recorded in the backup store: {}", chain(&error)));
     }
 }
 
-/// What a read-back found.
+/// Renders the verification result.
 fn verdict(
     item: Item<'_>,
     outcome: &Outcome,
-    practice: Option<&Practice>,
+    report: Option<&DrillReport>,
     recorded: bool,
     format: Format,
 ) -> Result<String, Failure> {
@@ -101,30 +104,31 @@ fn verdict(
         outcome: &'a Outcome,
         recorded: bool,
         #[serde(skip_serializing_if = "Option::is_none")]
-        drill: Option<&'a Practice>,
+        drill: Option<&'a DrillReport>,
     }
     match format {
-        Format::Json => json(&Verdict { id: item.archive().id, outcome, recorded, drill: practice }),
+        Format::Json => json(&Verdict { id: item.archive().id, outcome, recorded, drill: report }),
         Format::Table => {
-            let sound = if matches!(outcome, Outcome::Sound(_)) { "sound, " } else { "" };
-            let drilled = practice.map(drilled).unwrap_or_default();
-            Ok(format!("{}  {sound}{}\n{drilled}", short(item.archive()), holds(outcome)))
+            let sound = if matches!(outcome, Outcome::Sound(_)) { "verified: " } else { "" };
+            let drilled = report.map(drilled).unwrap_or_default();
+            Ok(format!("{}  {sound}{}\n{drilled}", short(item.archive()), summary(outcome)))
         }
     }
 }
 
-/// What came of restoring it for practice.
-fn drilled(Practice { revision, result, uncompared }: &Practice) -> String {
+/// Renders the drill result.
+fn drilled(DrillReport { revision, result, uncompared }: &DrillReport) -> String {
     let seconds = |ms: u64| Duration::from_millis(ms).as_secs_f64();
     match (result, uncompared) {
-        (DrillResult::Failed { reason }, _) => format!("restored for practice, it failed: {reason}\n"),
+        (DrillResult::Failed { reason }, _) => format!("restore drill failed: {reason}\n"),
         (DrillResult::Equal(took), uncompared) => {
             let compared = uncompared.as_ref().map_or_else(
-                || "it is what the cluster held".to_owned(),
-                |why| format!("it was compared with no cluster: {why}"),
+                || "the restored data matches the cluster".to_owned(),
+                |why| format!("not compared with a cluster: {why}"),
             );
             format!(
-                "restored for practice to revision {revision} in {:.1} s (fetched in {:.1} s, restored in {:.1} s, served after {:.1} s); {compared}\n",
+                "restore drill reached revision {revision} in {:.1} s (download {:.1} s, restore {:.1} s, etcd \
+                 startup {:.1} s)\n{compared}\n",
                 seconds(took.total_ms()),
                 seconds(took.fetch_ms),
                 seconds(took.restore_ms),
@@ -133,4 +137,3 @@ fn drilled(Practice { revision, result, uncompared }: &Practice) -> String {
         }
     }
 }
-
