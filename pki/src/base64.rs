@@ -1,64 +1,24 @@
-//! Base64 (RFC 4648, section 4) for secrets.
+//! Base64 (RFC 4648, section 4) for key material, using the constant-time `base64ct`.
 //!
-//! It exists because neither a PEM writer nor a base64 codec that leaves no copies of a key in freed
-//! memory is among our libraries. Both directions allocate once, in memory that is wiped. It does not
-//! run in constant time: it only meets keys that this process reads from, or writes to, its own disk.
+//! Both directions allocate once, in a buffer that is zeroized on drop, so no copy of a key remains in freed memory.
 
+use base64ct::{Base64, Base64Unpadded, Encoding};
 use zeroize::Zeroizing;
 
-const ALPHABET: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-/// Writes `bytes` with padding, as one line.
+/// Encodes `bytes` as one padded line.
 pub(crate) fn encode(bytes: &[u8]) -> Zeroizing<String> {
-    let mut text = Zeroizing::new(String::with_capacity(bytes.len().div_ceil(3) * 4));
-    for chunk in bytes.chunks(3) {
-        let group = chunk.iter().fold(0_u32, |group, byte| group << 8 | u32::from(*byte)) << (8 * (3 - chunk.len()));
-        for place in 0..4 {
-            let digit = ALPHABET[(group >> (18 - 6 * place)) as usize & 63];
-            text.push(if place <= chunk.len() { digit.into() } else { '=' });
-        }
-    }
-    text
+    Zeroizing::new(Base64::encode_string(bytes))
 }
 
-/// Reads one line of base64, padded or not. `None`: another character, a length that no encoder
-/// writes, or bits left over, so that every value has one spelling (and its padded twin).
+/// Decodes one line, with or without padding. Returns `None` for invalid or non-canonical input.
 pub(crate) fn decode(text: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
-    let digits = match text {
-        [start @ .., b'=', b'='] | [start @ .., b'='] if text.len().is_multiple_of(4) => start,
-        _ => text,
-    };
-    let mut bytes = Zeroizing::new(Vec::with_capacity(digits.len() / 4 * 3 + 2));
-    for chunk in digits.chunks(4) {
-        let mut group = 0_u32;
-        for digit in chunk {
-            group = group << 6 | value(*digit)?;
-        }
-        let whole_bytes = match chunk.len() {
-            4 => 3,
-            3 => 2,
-            2 => 1,
-            _ => return None,
-        };
-        group <<= 6 * (4 - chunk.len());
-        let spare_bits = 8 * (3 - whole_bytes);
-        if group & ((1 << spare_bits) - 1) != 0 {
-            return None;
-        }
-        bytes.extend_from_slice(&group.to_be_bytes()[1..=whole_bytes]);
-    }
+    // `decode_vec` would free partial output without zeroizing it on an error.
+    let mut bytes = Zeroizing::new(vec![0; text.len()]);
+    let decoded =
+        if text.ends_with(b"=") { Base64::decode(text, &mut bytes) } else { Base64Unpadded::decode(text, &mut bytes) };
+    let length = decoded.ok()?.len();
+    bytes.truncate(length);
     Some(bytes)
-}
-
-fn value(digit: u8) -> Option<u32> {
-    Some(u32::from(match digit {
-        b'A'..=b'Z' => digit - b'A',
-        b'a'..=b'z' => digit - b'a' + 26,
-        b'0'..=b'9' => digit - b'0' + 52,
-        b'+' => 62,
-        b'/' => 63,
-        _ => return None,
-    }))
 }
 
 #[cfg(test)]
@@ -86,7 +46,7 @@ mod tests {
 
     #[test]
     fn one_value_has_one_spelling() {
-        for text in ["Zh==", "Z", "Zg=", "Zg===", "Zm9v=", "Zm 9v", "Zm9-", "====", "=", "Zg==Zg=="] {
+        for text in ["Zh==", "Zh", "Z", "Zg=", "Zg===", "Zm9v=", "Zm 9v", "Zm9-", "====", "=", "Zg==Zg=="] {
             assert!(decode(text.as_bytes()).is_none(), "{text}");
         }
     }

@@ -100,8 +100,8 @@ impl Certificate {
                 not_before: timestamp(parsed.validity().not_before.timestamp()),
                 not_after: timestamp(parsed.validity().not_after.timestamp()),
             },
-            serial: hex(without_leading_zero(parsed.raw_serial())),
-            fingerprint_sha256: hex(digest::digest(&digest::SHA256, &der).as_ref()),
+            serial: hex::encode(without_leading_zero(parsed.raw_serial())),
+            fingerprint_sha256: hex::encode(digest::digest(&digest::SHA256, &der).as_ref()),
             key: describe_key(parsed.public_key()),
             subject_key_id: key_id(&parsed, |extension| match extension {
                 ParsedExtension::SubjectKeyIdentifier(id) => Some(id.0),
@@ -236,7 +236,7 @@ fn key_id<'a>(
     parsed: &'a X509Certificate<'a>,
     select: impl Fn(&'a ParsedExtension<'a>) -> Option<&'a [u8]>,
 ) -> Option<String> {
-    parsed.iter_extensions().find_map(|extension| select(extension.parsed_extension())).map(hex)
+    parsed.iter_extensions().find_map(|extension| select(extension.parsed_extension())).map(hex::encode)
 }
 
 fn describe_key(info: &SubjectPublicKeyInfo<'_>) -> String {
@@ -253,12 +253,6 @@ fn without_leading_zero(number: &[u8]) -> &[u8] {
         [0, rest @ ..] if !rest.is_empty() => rest,
         _ => number,
     }
-}
-
-/// Lower-case hex.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]).map(|digit| char::from(DIGITS[usize::from(digit)])).collect()
 }
 
 #[cfg(test)]

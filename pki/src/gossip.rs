@@ -275,19 +275,11 @@ fn decode(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, MaterialError> {
         text
     };
     if text.len().is_multiple_of(2) && text.iter().all(u8::is_ascii_hexdigit) {
-        let mut bytes = Zeroizing::new(Vec::with_capacity(text.len() / 2));
-        bytes.extend(text.chunks(2).map(|pair| pair.iter().fold(0, |byte, digit| byte << 4 | hex_value(*digit))));
+        let mut bytes = Zeroizing::new(vec![0; text.len() / 2]);
+        hex::decode_to_slice(text.as_slice(), &mut bytes).map_err(|_| MaterialError::NotEncoded)?;
         return Ok(bytes);
     }
     base64::decode(&text).ok_or(MaterialError::NotEncoded)
-}
-
-fn hex_value(digit: u8) -> u8 {
-    match digit {
-        b'0'..=b'9' => digit - b'0',
-        b'a'..=b'f' => digit - b'a' + 10,
-        _ => digit - b'A' + 10,
-    }
 }
 
 fn variety(bytes: &[u8]) -> usize {
@@ -307,7 +299,6 @@ impl fmt::Debug for GossipSecret {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::certificate::hex;
     use proptest::prelude::*;
 
     fn refusal(content: impl AsRef<[u8]>) -> MaterialError {
@@ -320,7 +311,7 @@ mod tests {
     fn the_secret_of_a_key_file_is_fixed() {
         let content: Vec<u8> = (128..160).collect();
         let secret = GossipSecret::of_key_file(&content).unwrap();
-        assert_eq!(hex(secret.expose()), "3edcc0a954f9f7d360371e2539966de307acd524ad89a7b35c715319dd27a1d9");
+        assert_eq!(hex::encode(secret.expose()), "3edcc0a954f9f7d360371e2539966de307acd524ad89a7b35c715319dd27a1d9");
     }
 
     #[test]
@@ -330,7 +321,7 @@ mod tests {
             MEECAQAwEwYHKoZIzj0CAQYIKoZIzj0DAQcEJzAlAgEBBCDJr6nYRbp1FmtcIVdn\n\
             sdaTTlDD2zbomxJ7imIrEg9nIQ==\n-----END PRIVATE KEY-----\n";
         let secret = GossipSecret::of_authority_key(key.as_bytes()).unwrap();
-        assert_eq!(hex(secret.expose()), "1d7ef05291ad521d29f6e83f59ea5cd5ab598cd7615f0280327be58ba3dadb86");
+        assert_eq!(hex::encode(secret.expose()), "1d7ef05291ad521d29f6e83f59ea5cd5ab598cd7615f0280327be58ba3dadb86");
     }
 
     #[test]

@@ -69,7 +69,7 @@ pub fn run(
     let failed = |source| IssueError::Folder { path: folder.into(), source };
     // Whoever renews a single leaf knows no folder but the one that it lies in. In their order, so that nobody waits for whoever waits.
     let paths: Vec<Utf8PathBuf> = wanted.iter().map(|leaf| folder.join(&leaf.stem)).collect();
-    let folders: BTreeSet<&Utf8Path> = paths.iter().map(|path| durable::folder_of(path)).collect();
+    let folders: BTreeSet<&Utf8Path> = paths.iter().map(|path| durable::parent_dir(path)).collect();
     let lock = |folder: &&Utf8Path| std::fs::create_dir_all(folder).and_then(|()| durable::lock(folder));
     let _locks: Vec<_> = folders.iter().map(lock).collect::<Result<_, _>>().map_err(failed)?;
     let mut done = Vec::new();

@@ -151,10 +151,8 @@ impl Name {
     /// What a certificate holds. Values that are not text are shown as their bytes in hex.
     pub(crate) fn of(name: &X509Name<'_>) -> Self {
         let attributes = name.iter_attributes().map(|attribute| {
-            let value = attribute.as_str().map_or_else(
-                |_| attribute.as_slice().iter().fold(String::from("#"), |text, byte| text + &format!("{byte:02x}")),
-                str::to_owned,
-            );
+            let value =
+                attribute.as_str().map_or_else(|_| format!("#{}", hex::encode(attribute.as_slice())), str::to_owned);
             (kind(attribute.attr_type()), value)
         });
         Self(attributes.collect())

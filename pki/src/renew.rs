@@ -136,7 +136,7 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> State {
     let Some(leaf) = Leaf::like(stem, &certificate) else {
         return left("certificate has fields that e2d cannot reissue".into());
     };
-    match issue::run(durable::folder_of(path), &[leaf], &issuer.authority, None, now) {
+    match issue::run(durable::parent_dir(path), &[leaf], &issuer.authority, None, now) {
         Ok(outcome) => match outcome.plan.report.first() {
             Some((_, Verdict::Unknown(why))) => left(why.clone()),
             _ => State::Seen(outcome),

@@ -53,7 +53,7 @@ impl Folder {
 
     fn create_now(&self, name: &str, value: &[u8], private: bool) -> io::Result<bool> {
         let path = self.0.join(name);
-        let folder = durable::folder_of(&path);
+        let folder = durable::parent_dir(&path);
         std::fs::create_dir_all(folder)?;
         // Whoever writes the same secret at the same time has the same name for what is not finished.
         let _lock = durable::lock(folder)?;
@@ -66,7 +66,7 @@ impl Folder {
 
     fn replace_now(&self, name: &str, value: &[u8], private: bool) -> io::Result<()> {
         let path = self.0.join(name);
-        std::fs::create_dir_all(durable::folder_of(&path))?;
+        std::fs::create_dir_all(durable::parent_dir(&path))?;
         durable::write(&path, value, if private { SECRET } else { PUBLIC }, None)
     }
 }

@@ -56,6 +56,6 @@ pub(crate) fn status<E>(error: &SdkError<E>) -> Option<u16> {
 
 /// Whether a request without a response could not be built, or had no credentials.
 pub(crate) fn was_never_sent<E: Error + 'static>(error: &SdkError<E>) -> bool {
-    let mut causes = std::iter::successors(error.source(), |&cause| cause.source());
+    let mut causes = e2d_support::error::sources(error);
     matches!(error, SdkError::ConstructionFailure(_)) || causes.any(|cause| cause.to_string().contains("credentials"))
 }

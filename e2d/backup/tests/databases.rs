@@ -5,6 +5,7 @@
 #[path = "databases/old.rs"]
 mod old;
 
+use base64ct::{Base64, Encoding};
 use e2d_backup::bolt::BoltError;
 use e2d_backup::database::{AlarmKind, Database, DatabaseError, Facts, KeyValue};
 use e2d_core::id::{MemberId, Revision};
@@ -24,20 +25,8 @@ fn open(path: &str) -> Database<Cursor<Vec<u8>>> {
     Database::open(Cursor::new(data(path))).unwrap()
 }
 
-/// Base64 as Go prints it; a dependency for one loop would be too much.
 fn base64(text: &str) -> Vec<u8> {
-    const ALPHABET: &[u8] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let (mut bytes, mut bits, mut held) = (Vec::new(), 0_u32, 0);
-    for byte in text.bytes().filter(|byte| *byte != b'=') {
-        bits = bits << 6 | ALPHABET.iter().position(|letter| *letter == byte).unwrap() as u32;
-        held += 6;
-        if held >= 8 {
-            held -= 8;
-            bytes.push((bits >> held) as u8);
-            bits &= (1 << held) - 1;
-        }
-    }
-    bytes
+    Base64::decode_vec(text).unwrap()
 }
 
 fn keys(of: &serde_json::Value) -> BTreeMap<Vec<u8>, KeyValue> {

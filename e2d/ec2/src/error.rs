@@ -26,14 +26,9 @@ impl Error {
         let cause = match error.code() {
             Some("UnauthorizedOperation" | "AccessDenied" | "AccessDeniedException") => return Self::Denied(action),
             Some(code) => format!("{code}: {}", error.message().unwrap_or_default()),
-            None => causes(error),
+            // The SDK's own formatter would include whole responses.
+            None => e2d_support::error::chain(error),
         };
         Self::Failed { action, cause }
     }
-}
-
-/// Joins an error and its sources. The SDK's own formatter would include whole responses.
-pub(crate) fn causes(error: &(dyn std::error::Error + 'static)) -> String {
-    let causes = std::iter::successors(Some(error), |&error| error.source());
-    causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
 }

@@ -1,6 +1,6 @@
 //! The instance metadata service, version 2.
 
-use crate::error::{Error, causes};
+use crate::error::Error;
 use aws_config::imds::client::error::ImdsError;
 use aws_config::provider_config::ProviderConfig;
 use aws_sdk_ec2::config::SharedHttpClient;
@@ -59,7 +59,7 @@ impl Imds {
                 404 => Ok(None),
                 status => Err(Error::Metadata(format!("{path} returned HTTP {status}"))),
             },
-            Err(error) => Err(Error::Metadata(causes(&error))),
+            Err(error) => Err(Error::Metadata(e2d_support::error::chain(&error))),
         }
     }
 }

@@ -430,7 +430,7 @@ mod tests {
         let data_dir = Utf8Path::from_path(dir.path()).unwrap();
         let home = datadir::home(data_dir);
         let (process, record) = started(&home);
-        std::fs::create_dir(home.join("child.tmp")).unwrap();
+        std::fs::create_dir(home.join(".child.tmp")).unwrap();
         let child = Child::of(&process.0, record.clone(), &home).unwrap();
         assert_eq!(Record::load(&home).unwrap(), Some(record), "it could not be completed");
         drop(child);

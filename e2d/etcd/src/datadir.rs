@@ -5,7 +5,6 @@
 //! in its last words. Moving data aside is in [`quarantine`]. All calls block; inspecting reads the whole log, as etcd
 //! itself does at each start.
 
-mod crc32c;
 pub mod disk;
 pub mod quarantine;
 mod snapshot;

@@ -193,9 +193,8 @@ mod tests {
     #[test]
     fn derivations_are_those_of_version_1() {
         let ring = Keyring::new(&secret(1), None).unwrap();
-        let hex = |bytes: &[u8]| bytes.iter().fold(String::new(), |hex, byte| format!("{hex}{byte:02x}"));
-        assert_eq!(hex(&ring.keys[0].id), "15b75898");
+        assert_eq!(hex::encode(ring.keys[0].id), "15b75898");
         let mark = "b62d0c8f626b161c2491bc12b97ad5070abd2795ac8e8b6f102190f88253a11d";
-        assert_eq!(hex(&ring.owner_mac(b"lineage")), mark);
+        assert_eq!(hex::encode(ring.owner_mac(b"lineage")), mark);
     }
 }

@@ -1,3 +1,5 @@
 //! Small operating system and error helpers that several crates need.
 
+pub mod durable;
 pub mod error;
+pub mod mounts;

@@ -137,7 +137,7 @@ impl Authority {
             create_folder_of(path)?;
         }
         // Without it, two runs at once could each leave one file of two authorities.
-        let folder = durable::folder_of(key);
+        let folder = durable::parent_dir(key);
         let failed = |source| SaveError::Write { path: folder.into(), source };
         let _lock = durable::lock(folder).map_err(failed)?;
         let (found_key, found_certificate) = (is_there(key)?, is_there(certificate)?);
@@ -182,7 +182,7 @@ fn refused(path: &Utf8Path, source: io::Error) -> SaveError {
 }
 
 fn create_folder_of(path: &Utf8Path) -> Result<(), SaveError> {
-    let folder = durable::folder_of(path);
+    let folder = durable::parent_dir(path);
     std::fs::create_dir_all(folder).map_err(|source| SaveError::Write { path: folder.into(), source })
 }
 

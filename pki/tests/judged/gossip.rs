@@ -1,6 +1,6 @@
 //! The secret of gossip: one for each key in any file format, and none from a bad file.
 
-use crate::openssl::{Bench, hex};
+use crate::openssl::Bench;
 use e2d_pki::gossip::SecretError;
 use e2d_pki::{GossipSecret, GossipSecrets, SecretSource};
 
@@ -41,10 +41,10 @@ fn openssl_derives_the_same_secret() {
         scalar.chars().filter(char::is_ascii_hexdigit).collect()
     };
     let scalar = format!("{:0>64}", &scalar[scalar.len().saturating_sub(64)..]);
-    let label = hex(b"e2d gossip secret of an authority key, version 1");
+    let label = hex::encode(b"e2d gossip secret of an authority key, version 1");
     let derived = bench
         .openssl(&format!("kdf -keylen 32 -kdfopt digest:SHA256 -kdfopt hexkey:{scalar} -kdfopt hexinfo:{label} HKDF"));
-    let ours = hex(GossipSecret::load(&source(&bench, "ec.key")).unwrap().expose());
+    let ours = hex::encode(GossipSecret::load(&source(&bench, "ec.key")).unwrap().expose());
     assert_eq!(derived.trim().replace(':', "").to_lowercase(), ours);
 }
 
@@ -62,7 +62,7 @@ fn a_key_file_is_taken_as_hex_base64_or_bytes() {
     // One value in its three forms is one secret.
     bench.openssl("enc -base64 -in raw -out raw.base64");
     let raw = std::fs::read(bench.path("raw")).unwrap();
-    let hex = hex(&raw).to_uppercase();
+    let hex = hex::encode(&raw).to_uppercase();
     let secret = |content: &[u8]| *GossipSecret::of_key_file(content).unwrap().expose();
     assert_eq!(secret(&raw), secret(bench.text("raw.base64").as_bytes()));
     assert_eq!(secret(&raw), secret(format!("  {hex}\r\n").as_bytes()));

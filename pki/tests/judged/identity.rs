@@ -25,13 +25,7 @@ fn tree() -> Bench {
 /// The error's sentence and its causes, with the folder left out.
 fn told(bench: &Bench, files: &IdentityFiles) -> String {
     let error = Identity::load(files, now()).unwrap_err();
-    let mut text = error.to_string();
-    let mut cause = std::error::Error::source(&error);
-    while let Some(inner) = cause {
-        text = format!("{text}: {inner}");
-        cause = inner.source();
-    }
-    text.replace(&format!("{}/", bench.folder), "")
+    e2d_support::error::chain(&error).replace(&format!("{}/", bench.folder), "")
 }
 
 #[test]

@@ -16,10 +16,6 @@ pub(crate) fn days(days: i64) -> SignedDuration {
     SignedDuration::from_hours(24 * days)
 }
 
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
-}
-
 /// A folder that goes with the value.
 pub(crate) struct Bench {
     _guard: tempfile::TempDir,

@@ -1,6 +1,6 @@
 //! S19: no private key and no secret in any `Debug`, `Display` or error.
 
-use crate::openssl::{Bench, hex, leaves, now};
+use crate::openssl::{Bench, leaves, now};
 use e2d_pki::inspect::{self, inspect};
 use e2d_pki::tls::{Live, client_config, server_config};
 use e2d_pki::{
@@ -24,11 +24,7 @@ impl Shown {
 
     fn error<E: std::error::Error>(&mut self, error: &E) {
         self.debug(error);
-        let mut cause: Option<&dyn std::error::Error> = Some(error);
-        while let Some(inner) = cause {
-            self.texts.push(inner.to_string());
-            cause = inner.source();
-        }
+        self.texts.push(e2d_support::error::chain(error));
     }
 
     fn display(&mut self, value: &dyn Display) {
@@ -42,7 +38,7 @@ impl Shown {
             .extend(text.lines().filter(|line| line.len() > 20 && !line.starts_with("-----")).map(str::to_owned));
         for window in bytes.chunks(8).filter(|window| window.len() == 8) {
             self.secrets.push(format!("{window:?}").trim_matches(['[', ']']).to_owned());
-            self.secrets.push(hex(window));
+            self.secrets.push(hex::encode(window));
         }
     }
 

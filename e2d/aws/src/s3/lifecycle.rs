@@ -50,9 +50,8 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
 }
 
 fn failure(verb: &str, error: &StoreError, advice: &str) -> String {
-    let causes = std::iter::successors(error.source(), |&cause| cause.source());
-    let causes: Vec<String> = causes.map(ToString::to_string).collect();
-    format!("cannot {verb} the lifecycle rules of {} ({}); {advice}", error.object(), causes.join(": "))
+    let causes = error.source().map(|cause| e2d_support::error::chain(cause)).unwrap_or_default();
+    format!("cannot {verb} the lifecycle rules of {} ({causes}); {advice}", error.object())
 }
 
 /// Returns `None` if the server does not implement lifecycle rules.

@@ -267,8 +267,7 @@ impl From<Facts> for Found {
 }
 
 fn damaged(error: &dyn Error) -> Outcome {
-    let chain = std::iter::successors(Some(error), |&error| error.source()).map(ToString::to_string);
-    let reason = chain.collect::<Vec<_>>().join(": ");
+    let reason = e2d_support::error::chain(error);
     Outcome::Damaged { reason: reason.chars().take(MAX_REASON).collect() }
 }
 

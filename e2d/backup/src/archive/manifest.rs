@@ -9,7 +9,6 @@ use crate::keys::Wrapped;
 use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
-use std::fmt::Write as _;
 
 /// The only format that this version writes and reads.
 pub const FORMAT: u32 = 1;
@@ -115,10 +114,7 @@ impl WrappedKey {
         master_key_id: String,
         wrapped: &Wrapped,
     ) -> Self {
-        let hex = wrapped.bytes.iter().fold(String::new(), |mut text, byte| {
-            let _ = write!(text, "{byte:02x}");
-            text
-        });
+        let hex = hex::encode(&wrapped.bytes);
         let (wrapping, resolved_key_id) = (wrapped.wrapping.clone(), wrapped.resolved_key_id.clone());
         Self { format: FORMAT, epoch, nonce, data_key_id, master_key_id, resolved_key_id, wrapping, wrapped: hex }
     }
@@ -139,12 +135,9 @@ impl WrappedKey {
         serde_json::from_slice(bytes).ok().filter(|key: &Self| key.format == FORMAT)
     }
 
-    /// The wrapped key; `None` if the digits are none.
+    /// The wrapped key; `None` if it is not valid hex.
     pub(crate) fn bytes(&self) -> Option<Vec<u8>> {
-        let byte = |at: usize| u8::from_str_radix(self.wrapped.get(at..at + 2)?, 16).ok();
-        let is_whole =
-            self.wrapped.len().is_multiple_of(2) && self.wrapped.bytes().all(|digit| digit.is_ascii_hexdigit());
-        if is_whole { (0..self.wrapped.len()).step_by(2).map(byte).collect() } else { None }
+        hex::decode(&self.wrapped).ok()
     }
 }
 

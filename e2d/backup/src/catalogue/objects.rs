@@ -269,10 +269,9 @@ async fn check(store: &dyn Store, name: ArchiveName) -> Result<Read<Option<Check
     }))
 }
 
-/// An error and its sources in one line.
+/// Formats an error chain, truncated to the length limit of a reason.
 pub(super) fn chain(error: &dyn Error) -> String {
-    let chain = std::iter::successors(Some(error), |&error| error.source());
-    cut(&chain.map(ToString::to_string).collect::<Vec<_>>().join(": "))
+    cut(&e2d_support::error::chain(error))
 }
 
 /// What others wrote is kept only so far.

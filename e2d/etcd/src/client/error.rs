@@ -3,7 +3,6 @@
 //! etcd's gRPC codes cannot be trusted: the same refusal comes as `FailedPrecondition` or as `Unknown` by the path it
 //! took. Its messages are stable from 3.4 to 3.7 (`api/v3rpc/rpctypes/error.go`), so they decide.
 
-use std::error::Error as _;
 use std::fmt;
 use std::io;
 
@@ -191,12 +190,10 @@ impl Call<'_> {
         let etcd_client::Error::GRpcStatus(status) = error else {
             return self.error(Kind::Other, Some(error.to_string()));
         };
-        let mut cause = status.source();
-        while let Some(error) = cause {
+        for error in e2d_support::error::sources(status) {
             if let Some(NotConnected(reason)) = error.downcast_ref() {
                 return self.error(Kind::NotConnected, Some(reason.to_string()));
             }
-            cause = error.source();
         }
         let message = status.message();
         let known = MESSAGES.iter().find(|(part, _)| message.contains(part)).map(|(_, kind)| *kind);

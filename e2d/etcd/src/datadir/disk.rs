@@ -6,6 +6,7 @@
 //! that was mounted. One that lies on several disks is known by the one that the table names.
 
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_support::mounts::{self, MOUNTINFO, device_numbers};
 use rustix::fs::{AtFlags, CWD, StatxFlags};
 use std::fmt;
 use std::io;
@@ -14,7 +15,7 @@ use std::os::unix::fs::{FileTypeExt, MetadataExt};
 /// A device's major and minor number.
 type Numbers = (u32, u32);
 
-/// What a folder's file system was mounted from.
+/// The device or share that backs a directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disk {
     source: String,
@@ -28,18 +29,18 @@ impl fmt::Display for Disk {
 }
 
 impl Disk {
-    /// That of an existing folder.
+    /// Finds the disk of an existing directory.
     pub fn of(folder: &Utf8Path) -> io::Result<Self> {
-        let table = std::fs::read("/proc/self/mountinfo")?;
+        let table = std::fs::read(MOUNTINFO)?;
         let found = rustix::fs::statx(CWD, folder.as_std_path(), AtFlags::empty(), StatxFlags::MNT_ID)?;
-        // Linux 5.8 and newer say in which mount a folder lies.
+        // Linux 5.8 and newer report the mount ID.
         let mount =
             StatxFlags::from_bits_retain(found.stx_mask).contains(StatxFlags::MNT_ID).then_some(found.stx_mnt_id);
         let found = find(&String::from_utf8_lossy(&table), mount, &folder.canonicalize_utf8()?);
         found.ok_or_else(|| io::Error::new(io::ErrorKind::NotFound, format!("no mount found for `{folder}`")))
     }
 
-    /// Whether it is this device.
+    /// Whether `device` names this disk.
     #[must_use]
     pub fn is(&self, device: &Utf8Path) -> bool {
         self.is_by(&Names::default(), device)
@@ -49,59 +50,27 @@ impl Disk {
         let source = Utf8Path::new(&self.source);
         match names.numbers(device) {
             Some(wanted) => wanted == self.numbers || names.numbers(source) == Some(wanted),
-            // Nobody knows the name but whoever mounted by it.
+            // The name cannot be resolved, so compare it with the mount source.
             None => device == source,
         }
     }
 }
 
-/// The mount in which a folder lies: by its id, or as the longest path above, of several at one place the last.
+/// Finds a directory's mount by ID, or else by longest path prefix. Of stacked mounts, the last wins.
 fn find(table: &str, mount: Option<u64>, folder: &Utf8Path) -> Option<Disk> {
-    let mut mounts = table.lines().filter_map(Mount::parse);
+    let mut mounts = mounts::parse(table);
     let found = match mount {
         Some(id) => mounts.find(|mount| mount.id == id),
-        None => mounts.filter(|mount| folder.starts_with(&mount.place)).max_by_key(|mount| mount.place.as_str().len()),
+        None => mounts.filter(|mount| folder.starts_with(&mount.point)).max_by_key(|mount| mount.point.as_str().len()),
     };
-    found.map(|mount| mount.disk)
-}
-
-struct Mount {
-    id: u64,
-    place: Utf8PathBuf,
-    disk: Disk,
-}
-
-impl Mount {
-    /// One line of the table: proc(5), `/proc/PID/mountinfo`.
-    fn parse(line: &str) -> Option<Self> {
-        let (mount, file_system) = line.split_once(" - ")?;
-        let mut fields = mount.split(' ');
-        let id = fields.next()?.parse().ok()?;
-        let numbers = numbers(fields.nth(1)?)?;
-        let place = plain(fields.nth(1)?).into();
-        let source = plain(file_system.split(' ').nth(1)?);
-        Some(Self { id, place, disk: Disk { source, numbers } })
-    }
-}
-
-/// What would part fields or lines stands there as three octal digits.
-fn plain(field: &str) -> String {
-    [("\\040", " "), ("\\011", "\t"), ("\\012", "\n"), ("\\134", "\\")]
-        .into_iter()
-        .fold(field.to_owned(), |text, (code, sign)| text.replace(code, sign))
-}
-
-/// `MAJOR:MINOR`
-fn numbers(text: &str) -> Option<Numbers> {
-    let (major, minor) = text.trim().split_once(':')?;
-    Some((major.parse().ok()?, minor.parse().ok()?))
+    found.map(|mount| Disk { source: mount.source, numbers: mount.device })
 }
 
 /// Where names of devices are looked up.
 struct Names {
-    /// The kernel's: one folder a device, with its numbers in a file.
+    /// sysfs: one directory per device, with its numbers in a file.
     kernel: Utf8PathBuf,
-    /// udev's: one file a device, `b` and its numbers, with a line for each link.
+    /// udev: one file per device, named `bMAJOR:MINOR`, with a line for each link.
     links: Utf8PathBuf,
 }
 
@@ -112,7 +81,7 @@ impl Default for Names {
 }
 
 impl Names {
-    /// A device's numbers, whether its node is there or only its name is known.
+    /// Resolves a device's numbers, even if its device node is missing.
     fn numbers(&self, device: &Utf8Path) -> Option<Numbers> {
         if let Ok(node) = std::fs::metadata(device)
             && node.file_type().is_block_device()
@@ -121,7 +90,7 @@ impl Names {
         }
         let name = device.strip_prefix("/dev").ok()?;
         let known = std::fs::read_to_string(self.kernel.join(name.as_str().replace('/', "!")).join("dev"));
-        known.ok().and_then(|text| numbers(&text)).or_else(|| self.linked(name))
+        known.ok().and_then(|text| device_numbers(&text)).or_else(|| self.linked(name))
     }
 
     fn linked(&self, name: &Utf8Path) -> Option<Numbers> {
@@ -131,7 +100,7 @@ impl Names {
         let entries = self.links.read_dir_utf8().ok()?.filter_map(Result::ok);
         let mut devices = entries.filter(|entry| entry.file_name().starts_with('b'));
         let found = devices.find(|entry| has_link(entry.path()))?;
-        numbers(found.file_name().strip_prefix('b')?)
+        device_numbers(found.file_name().strip_prefix('b')?)
     }
 }
 
@@ -169,7 +138,7 @@ mod tests {
         assert!(Disk::of("/proc/self".into()).unwrap().to_string().contains("proc"));
     }
 
-    /// Neither its own node nor that of a link to it need be there.
+    /// Works without the device node or its symbolic links.
     #[test]
     fn a_device_is_known_by_its_names() {
         let dir = tempfile::tempdir().unwrap();

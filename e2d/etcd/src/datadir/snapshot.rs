@@ -3,7 +3,7 @@
 //! Only which one is the newest whole one is read, and who voted then, in constant memory.
 //! Source: `server/etcdserver/api/snap/snapshotter.go`, `snappb/snap.proto`, `raftpb/raft.proto`.
 
-use super::{Position, crc32c};
+use super::Position;
 use camino::Utf8Path;
 use e2d_core::id::MemberId;
 use prost::Message;
@@ -79,7 +79,7 @@ fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
         if start.is_empty() {
             start.extend_from_slice(part.get(..16).unwrap_or(part));
         }
-        sum = crc32c::extend(sum, part);
+        sum = crc32c::crc32c_append(sum, part);
         read += count as u64;
         end.extend_from_slice(part);
         end.drain(..end.len().saturating_sub(END_BYTES));
@@ -134,7 +134,7 @@ mod tests {
             #[prost(bytes, tag = "2")]
             data: Vec<u8>,
         }
-        prost::Message::encode_to_vec(&Snapshot { crc: crc32c::extend(0, data), data: data.to_vec() })
+        prost::Message::encode_to_vec(&Snapshot { crc: crc32c::crc32c_append(0, data), data: data.to_vec() })
     }
 
     #[test]

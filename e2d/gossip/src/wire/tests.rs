@@ -7,10 +7,6 @@ use crate::packet::{self, Header, MAX_FRAME_BYTES, Sealer};
 use e2d_core::id::{BootId, NodeId};
 use proptest::prelude::*;
 
-fn hex(bytes: &[u8]) -> String {
-    bytes.iter().fold(String::new(), |hex, byte| format!("{hex}{byte:02x}"))
-}
-
 fn identity() -> Identity {
     let addr = "10.1.2.3:7980".parse().unwrap();
     Identity { peer: Peer { node: NodeId(0x0102_0304_0506_0708), boot: BootId(0x1112), addr }, bump: 3 }
@@ -51,7 +47,7 @@ fn messages() -> Vec<(Message<'static>, &'static str)> {
 #[test]
 fn the_bytes_of_version_1_never_change() {
     let (messages, golden): (Vec<_>, Vec<_>) = messages().into_iter().unzip();
-    assert_eq!(messages.iter().map(|message| hex(&message.encode())).collect::<Vec<_>>(), golden);
+    assert_eq!(messages.iter().map(|message| hex::encode(message.encode())).collect::<Vec<_>>(), golden);
     for message in messages {
         assert_eq!(Message::decode(&message.encode()), Ok(message));
     }
@@ -67,7 +63,7 @@ fn the_bytes_of_swim_never_change() {
         message: foca::Message::PingReq { target: identity(), probe_number: 9 },
     };
     let identity = "888e98a8c0e08081019222000a010203ac3e03";
-    assert_eq!(hex(&postcard::to_allocvec(&header).unwrap()), format!("{identity}01{identity}02{identity}09"));
+    assert_eq!(hex::encode(postcard::to_allocvec(&header).unwrap()), format!("{identity}01{identity}02{identity}09"));
 }
 
 #[test]
@@ -77,7 +73,7 @@ fn a_sealed_packet_of_version_1_never_changes() {
     let mut sealer = Sealer::new(&ring, NodeId(0x0102), BootId(0x0304)).unwrap();
     let packet = sealer.seal(Some(BootId(0x0506)), b"payload").unwrap();
     let header = "0115b758980000000000000102000000000000030400000000000005060000000000000001";
-    assert_eq!(hex(&packet), format!("{header}0577add19e7ab7bf4bee6b294ce068bbd2c5171c061a35"));
+    assert_eq!(hex::encode(packet), format!("{header}0577add19e7ab7bf4bee6b294ce068bbd2c5171c061a35"));
     let header = Header::parse(&packet, 1200).unwrap();
     assert_eq!((header.to, header.counter), (Some(BootId(0x0506)), 1));
     assert_eq!(packet::open(&ring, &header, &packet).unwrap(), b"payload");

@@ -1,14 +1,15 @@
-//! Whether the folder is only the empty mount point of a disk or share that is not there.
+//! Whether the dir is only the empty mount point of a disk or share that is not there.
 //!
-//! Such a folder exists and is empty, and would pass for a store that holds nothing (S2). What tells the
-//! two apart is the operator's own `/etc/fstab`: a mount point listed there, at or above the folder, with
+//! Such a dir exists and is empty, and would pass for a store that holds nothing (S2). What tells the
+//! two apart is the operator's own `/etc/fstab`: a mount point listed there, at or above the dir, with
 //! nothing mounted on it. A share that is mounted by other means cannot be recognised; where that matters,
-//! name a folder *below* the mount point, which is missing together with the share.
+//! name a dir *below* the mount point, which is missing together with the share.
 
 use camino::Utf8Path;
+use e2d_support::mounts::{self, MOUNTINFO, Mount};
 use std::path::{Path, PathBuf};
 
-/// The files that say what should be mounted and what is.
+/// Paths of the configured and the actual mount table.
 #[derive(Clone, Debug)]
 pub(super) struct MountTables {
     /// See fstab(5).
@@ -19,51 +20,36 @@ pub(super) struct MountTables {
 
 impl Default for MountTables {
     fn default() -> Self {
-        Self { wanted: "/etc/fstab".into(), present: "/proc/self/mountinfo".into() }
+        Self { wanted: "/etc/fstab".into(), present: MOUNTINFO.into() }
     }
 }
 
 impl MountTables {
-    /// The mount point at or above the folder where something should be mounted and nothing is.
-    pub(super) fn unmounted_above(&self, folder: &Utf8Path) -> Option<String> {
+    /// Returns an fstab mount point at or above `dir` that is not mounted.
+    pub(super) fn unmounted_above(&self, dir: &Utf8Path) -> Option<String> {
         let wanted = std::fs::read_to_string(&self.wanted).ok()?;
         let present = std::fs::read_to_string(&self.present).ok()?;
-        let real = folder.canonicalize_utf8().unwrap_or_else(|_| folder.to_owned());
-        missing(&wanted, &present, &[folder, &real])
+        let real = dir.canonicalize_utf8().unwrap_or_else(|_| dir.to_owned());
+        missing(&wanted, &present, &[dir, &real])
     }
 }
 
-fn missing(wanted: &str, present: &str, folders: &[&Utf8Path]) -> Option<String> {
-    let column = |line: &str, nth| line.split_ascii_whitespace().nth(nth).map(unescape);
-    let mounted: Vec<String> = present.lines().filter_map(|line| column(line, 4)).collect();
+fn missing(wanted: &str, present: &str, dirs: &[&Utf8Path]) -> Option<String> {
+    let mounted: Vec<Mount> = mounts::parse(present).collect();
     wanted
         .lines()
         .filter(|line| !line.trim_start().starts_with('#'))
-        .filter_map(|line| column(line, 1))
+        .filter_map(|line| line.split_ascii_whitespace().nth(1).map(mounts::unescape))
         .filter(|point| point.starts_with('/') && point != "/")
-        .find(|point| folders.iter().any(|folder| folder.starts_with(point)) && !is_mounted(point, &mounted))
+        .find(|point| dirs.iter().any(|dir| dir.starts_with(point)) && !is_mounted(point, &mounted))
 }
 
-fn is_mounted(point: &str, mounted: &[String]) -> bool {
+fn is_mounted(point: &str, mounted: &[Mount]) -> bool {
     let plain = Path::new(point);
     let real = plain.canonicalize();
-    mounted.iter().any(|at| Path::new(at) == plain || real.as_ref().is_ok_and(|real| Path::new(at) == real))
-}
-
-/// Both files write blanks and backslashes as octal numbers, such as `\040`.
-fn unescape(text: &str) -> String {
-    let mut parts = text.split('\\');
-    let mut plain = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        if let Some(byte) = part.get(..3).and_then(|digits| u8::from_str_radix(digits, 8).ok()) {
-            plain.push(char::from(byte));
-            plain.push_str(&part[3..]);
-        } else {
-            plain.push('\\');
-            plain.push_str(part);
-        }
-    }
-    plain
+    mounted
+        .iter()
+        .any(|at| at.point.as_std_path() == plain || real.as_ref().is_ok_and(|real| at.point.as_std_path() == real))
 }
 
 #[cfg(test)]
@@ -73,8 +59,8 @@ mod tests {
     const WANTED: &str = "# <file system> <mount point>\n/dev/vda / ext4 rw 0 1\nUUID=1 none swap sw 0 0\n\
         nas:/b /mnt/backup nfs4 rw 0 0\nnas:/c /mnt/my\\040share nfs4 rw,noauto 0 0\n";
 
-    fn ask(present: &str, folder: &str) -> Option<String> {
-        missing(WANTED, present, &[Utf8Path::new(folder)])
+    fn ask(present: &str, dir: &str) -> Option<String> {
+        missing(WANTED, present, &[Utf8Path::new(dir)])
     }
 
     /// S2: an unmounted share is not an empty store.

@@ -3,7 +3,6 @@
 //! A frame is a length of eight bytes, little-endian, whose top byte holds the padding if its highest bit is set, then
 //! a protobuf `Record`, then zeros up to a multiple of eight. Segments are preallocated: a length of zero is the end.
 
-use super::super::crc32c;
 use camino::Utf8Path;
 use prost::Message;
 use std::fs::File;
@@ -139,7 +138,7 @@ impl Segment {
             _ => return Ok(Err(torn_or("unknown record type"))),
         };
         if kind.is_some() {
-            let crc = crc32c::extend(self.crc, &record.data);
+            let crc = crc32c::crc32c_append(self.crc, &record.data);
             if record.crc != crc {
                 return Ok(Err(torn_or("record CRC mismatch")));
             }
@@ -194,7 +193,7 @@ impl Segment {
 
 /// The frame of raft's own state, behind records with this sum.
 pub(super) fn frame(crc: u32, state: &[u8]) -> Vec<u8> {
-    let record = Record { kind: 3, crc: crc32c::extend(crc, state), data: state.to_vec() }.encode_to_vec();
+    let record = Record { kind: 3, crc: crc32c::crc32c_append(crc, state), data: state.to_vec() }.encode_to_vec();
     let padding = record.len().next_multiple_of(FRAME as usize) - record.len();
     let mark = if padding == 0 { 0 } else { (0x80 | padding as u64) << 56 };
     [&(record.len() as u64 | mark).to_le_bytes(), record.as_slice(), &vec![0; padding]].concat()
@@ -225,7 +224,7 @@ fn has_intact_records(rest: &[u8]) -> bool {
     let aligned = (FRAME as usize..rest.len()).step_by(FRAME as usize);
     aligned.filter_map(|at| record_at(rest, at)).any(|(record, next)| {
         record_at(rest, next).is_some_and(|(second, _)| {
-            second.kind != 4 && second.crc == crc32c::extend(record.crc, &second.data) && !second.data.is_empty()
+            second.kind != 4 && second.crc == crc32c::crc32c_append(record.crc, &second.data) && !second.data.is_empty()
         })
     })
 }

@@ -1,8 +1,8 @@
 //! The reader of the log against logs made for it: whole, torn, damaged, hostile.
 
-use super::super::crc32c;
 use super::segment::Record;
 use super::*;
+use crc32c::crc32c_append;
 use proptest::prelude::*;
 
 const CLUSTER: u64 = 0xc1;
@@ -31,7 +31,7 @@ impl Writer {
 
     fn put(&mut self, kind: i64, message: &impl Message) {
         let data = message.encode_to_vec();
-        self.crc = crc32c::extend(self.crc, &data);
+        self.crc = crc32c_append(self.crc, &data);
         self.frame(&Record { kind, crc: self.crc, data });
     }
 
@@ -284,5 +284,21 @@ proptest! {
             prop_assert_eq!((wal.cluster, wal.member), (ClusterId(CLUSTER), MemberId(MEMBER)));
             prop_assert!(wal.last.index <= 10 && wal.last.term <= 2 && wal.hard_state.commit <= 9);
         }
+    }
+}
+
+/// etcd chains WAL records with CRC-32C (Castagnoli). See RFC 3720, appendix B.4.
+#[test]
+fn vectors_of_the_rfc() {
+    assert_eq!(crc32c_append(0, b"123456789"), 0xe306_9283);
+    assert_eq!(crc32c_append(0, &[0; 32]), 0x8a91_36aa);
+    assert_eq!(crc32c_append(0, &[0xff; 32]), 0x62a8_ab43);
+}
+
+proptest::proptest! {
+    #[test]
+    fn a_sum_may_be_taken_in_parts(bytes: Vec<u8>, cut: proptest::sample::Index) {
+        let (head, tail) = bytes.split_at(cut.index(bytes.len() + 1));
+        proptest::prop_assert_eq!(crc32c_append(crc32c_append(0, head), tail), crc32c_append(0, &bytes));
     }
 }
