@@ -116,9 +116,9 @@ mod tests {
     #[test]
     fn what_is_no_host_is_named() {
         for (text, expected) in [
-            ("etcd:2379", "\"etcd:2379\" has a port: give the host alone"),
-            ("[::1]:2379", "\"[::1]:2379\" has a port: give the host alone"),
-            ("0.0.0.0", "0.0.0.0 stands for every address: give the host's own"),
+            ("etcd:2379", "\"etcd:2379\" includes a port; specify only the host"),
+            ("[::1]:2379", "\"[::1]:2379\" includes a port; specify only the host"),
+            ("0.0.0.0", "0.0.0.0 is a wildcard address; specify the host's own address"),
             ("10.0.0.256", "\"10.0.0.256\" is neither a DNS name nor an IP address"),
             ("fe80::1%eth0", "\"fe80::1%eth0\" is neither a DNS name nor an IP address"),
             ("-a.example", "\"-a.example\" is neither a DNS name nor an IP address"),

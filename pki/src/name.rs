@@ -231,14 +231,14 @@ mod tests {
     fn what_cannot_be_written_is_refused() {
         let error = |name: Name| name.to_rcgen().unwrap_err().to_string();
         let long = "x".repeat(65);
-        assert!(error(Name::new(&long)).ends_with("1 to 64 characters are allowed, and no control characters"));
+        assert!(error(Name::new(&long)).ends_with("expected 1 to 64 characters and no control characters"));
         assert!(error(Name::new("")).starts_with("CN=\"\":"));
         assert!(error(Name::new("a\nb")).starts_with("CN=\"a\\nb\":"));
         let country = Name::new("x").with(Attribute::Country, "usa");
-        assert_eq!(error(country), "C=\"usa\": a country is two capital letters");
+        assert_eq!(error(country), "invalid C=\"usa\": expected a country code of two uppercase letters");
         let twice = Name::new("x").with(Attribute::Organization, "a").with(Attribute::Organization, "b");
-        assert_eq!(error(twice), "O is given twice");
+        assert_eq!(error(twice), "duplicate subject attribute O");
         let other = Name::new("x").with(Attribute::Other("1.2.3".into()), "a");
-        assert_eq!(error(other), "1.2.3 is not an attribute that is written here");
+        assert_eq!(error(other), "unsupported subject attribute 1.2.3");
     }
 }

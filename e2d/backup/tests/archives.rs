@@ -178,7 +178,7 @@ async fn a_database_below_its_claimed_revision_is_damaged() {
         archive::write(&store, &Keys::default(), &statement(1, 15, 1), FORM, Compression::default(), &mut &*snapshot())
             .await;
     let Outcome::Damaged { reason } = check(&store, &written.unwrap()).await.unwrap() else { panic!("sound") };
-    assert_eq!(reason, "the database is at revision 14, the manifest claims 15");
+    assert_eq!(reason, "revision mismatch: database has 14, manifest has 15");
     assert_eq!(contents(&store).await.damaged[0].reason, reason);
     assert!(contents(&store).await.archives.is_empty());
 }
@@ -196,7 +196,7 @@ async fn a_database_that_was_damaged_before_it_was_archived_is_found() {
     bytes.extend(Digest::of(&bytes).0);
     let written = try_write(&store, &bytes, 1).await.unwrap();
     let Outcome::Damaged { reason } = check(&store, &written).await.unwrap() else { panic!("sound") };
-    assert!(reason.starts_with("the database cannot be read: page "), "{reason}");
+    assert!(reason.starts_with("cannot read the etcd database: page "), "{reason}");
 }
 
 /// A snapshot, and the error it must give.
@@ -419,7 +419,9 @@ async fn damaged_data_is_refused_recorded_and_leaves_no_file() {
     let good = object(&store, &key).await;
     let mut flipped = good.clone();
     flipped[1000] ^= 4;
-    for (bytes, what) in [(flipped, "stored bytes have the digest"), (good[..1000].to_vec(), "1000 bytes are stored")] {
+    for (bytes, what) in
+        [(flipped, "snapshot checksum mismatch"), (good[..1000].to_vec(), "snapshot size mismatch: found 1000 bytes")]
+    {
         store.plant(key.clone(), bytes);
         let error =
             archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("snap.db")).await.unwrap_err();
@@ -492,15 +494,15 @@ async fn the_catalogue_tells_everything_apart() {
     let damaged: Vec<_> = all.damaged.iter().map(|bad| (bad.name.nonce.0, bad.reason.as_str())).collect();
     let reason = |nonce| damaged.iter().find(|(other, _)| *other == nonce).map(|(_, reason)| *reason).unwrap();
     assert_eq!(damaged.len(), 5, "{damaged:?}");
-    assert!(reason(0x10).starts_with("the manifest cannot be read"), "{damaged:?}");
-    assert!(reason(0x11).starts_with("the manifest belongs to archives/"), "{damaged:?}");
-    assert!(reason(0x12).starts_with("the data has 9 bytes"), "{damaged:?}");
-    assert_eq!(reason(0x13), "there is no data");
-    assert!(reason(0x14).starts_with("the manifest has 70000 bytes"), "{damaged:?}");
+    assert!(reason(0x10).starts_with("cannot parse manifest"), "{damaged:?}");
+    assert!(reason(0x11).starts_with("manifest belongs to snapshot archives/"), "{damaged:?}");
+    assert!(reason(0x12).starts_with("snapshot size mismatch: found 9 bytes"), "{damaged:?}");
+    assert_eq!(reason(0x13), "data object is missing");
+    assert!(reason(0x14).starts_with("manifest is too large: 70000 bytes"), "{damaged:?}");
     let unreadable: Vec<_> = all.unreadable.iter().map(|other| other.reason.as_str()).collect();
     assert_eq!(unreadable.len(), 2);
     assert!(
-        unreadable[0].contains("format 2") && unreadable[1].contains("its key is not in the store"),
+        unreadable[0].contains("format 2") && unreadable[1].contains("data key is missing from the backup store"),
         "{unreadable:?}"
     );
     assert_eq!((all.incomplete.as_slice(), all.foreign.len()), ([name(0x17)].as_slice(), 1));

@@ -249,7 +249,7 @@ fn an_encrypted_archive_is_refused_without_its_key() {
     );
     let Archive { manifest, .. } = edited("\"encryption\": null", &encryption).unwrap();
     let error = unpacked(b"whatever", &manifest).unwrap_err();
-    assert_eq!(error.to_string(), "the archive is encrypted with aes-256-gcm-stream, which cannot be undone here");
+    assert_eq!(error.to_string(), "cannot decrypt the snapshot (encrypted with aes-256-gcm-stream)");
     assert!(!error.is_damage());
 }
 

@@ -231,19 +231,19 @@ fn each_broken_rule_of_a_page_is_named() {
         bytes[at..at + new.len()].copy_from_slice(new);
         bytes
     };
-    assert_eq!(rule(with(leaf, &[0xff])), "bears another page's number");
-    assert_eq!(rule(with(leaf + 8, &[16])), "neither branch nor leaf");
-    assert_eq!(rule(with(leaf + 10, &[0xff, 0xff])), "more elements than fit");
-    assert_eq!(rule(with(branch + 10, &[0, 0])), "a branch without children");
-    assert_eq!(rule(with(leaf + 12, &[0xff, 0xff])), "reaches beyond the file");
-    assert_eq!(rule(with(leaf + 16 + 4, &[0, 0, 0, 1])), "a key outside its page");
-    assert_eq!(rule(with(leaf + 16 + 12, &[0, 0, 0, 1])), "a value outside its page");
+    assert_eq!(rule(with(leaf, &[0xff])), "page ID mismatch");
+    assert_eq!(rule(with(leaf + 8, &[16])), "invalid page type");
+    assert_eq!(rule(with(leaf + 10, &[0xff, 0xff])), "element count exceeds the page size");
+    assert_eq!(rule(with(branch + 10, &[0, 0])), "branch page has no children");
+    assert_eq!(rule(with(leaf + 12, &[0xff, 0xff])), "overflow pages extend past the end of the file");
+    assert_eq!(rule(with(leaf + 16 + 4, &[0, 0, 0, 1])), "key is out of bounds");
+    assert_eq!(rule(with(leaf + 16 + 12, &[0, 0, 0, 1])), "value is out of bounds");
     // The second child of the branch becomes the first one again, and the branch itself.
     let first_child: [u8; 8] = good[branch + 24..branch + 32].try_into().unwrap();
-    assert_eq!(rule(with(branch + 40, &first_child)), "reached twice");
-    assert_eq!(rule(with(branch + 24, &((branch / PAGE) as u64).to_le_bytes())), "reached twice");
-    assert_eq!(rule(with(branch + 24, &u64::MAX.to_le_bytes())), "outside the file");
-    assert_eq!(rule(with(branch + 24, &1_u64.to_le_bytes())), "outside the file");
+    assert_eq!(rule(with(branch + 40, &first_child)), "page is referenced twice");
+    assert_eq!(rule(with(branch + 24, &((branch / PAGE) as u64).to_le_bytes())), "page is referenced twice");
+    assert_eq!(rule(with(branch + 24, &u64::MAX.to_le_bytes())), "page is out of bounds");
+    assert_eq!(rule(with(branch + 24, &1_u64.to_le_bytes())), "page is out of bounds");
     // The two first children change places.
     let mut swapped = with(branch + 24, &good[branch + 40..branch + 48]);
     swapped[branch + 40..branch + 48].copy_from_slice(&first_child);

@@ -198,11 +198,11 @@ async fn a_key_object_is_not_trusted() {
     let error = fetch(&store, &words, &written).await.unwrap_err();
     assert!(matches!(error, FetchError::Key(KeyError::Master { .. })), "{error:?}");
     change(&store, &written, Part::Key, |bytes| *bytes = b"{}".to_vec()).await;
-    assert!(contents(&store, &words).await.unreadable[0].reason.contains("cannot be understood"));
+    assert!(contents(&store, &words).await.unreadable[0].reason.contains("cannot parse the data key"));
     store.delete(&written.name().key(Part::Key)).await.unwrap();
     let error = fetch(&store, &words, &written).await.unwrap_err();
     assert!(matches!(error, FetchError::Key(KeyError::Missing { .. })), "{error:?}");
-    assert!(contents(&store, &words).await.unreadable[0].reason.contains("not in the store"));
+    assert!(contents(&store, &words).await.unreadable[0].reason.contains("missing from the backup store"));
 }
 
 /// S15: another master key opens everything once the keys are wrapped by it, and the archives are the same to the byte.
@@ -233,5 +233,5 @@ async fn a_wrong_passphrase_is_found_in_time() {
     let store = MemoryStore::new();
     write(&store, &keys(&[passphrase("right")]), 1).await;
     let found = contents(&store, &keys(&[passphrase("wrong")])).await;
-    assert!(found.archives.is_empty() && found.unreadable[0].reason.contains("does not fit"), "{found:?}");
+    assert!(found.archives.is_empty() && found.unreadable[0].reason.contains("wrong master key"), "{found:?}");
 }

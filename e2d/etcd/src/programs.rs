@@ -274,8 +274,8 @@ mod tests {
     async fn a_missing_program_is_named_with_what_to_install() {
         let empty = Folder::with(&[]);
         let error = find(Some(empty.path()), OsStr::new("/nowhere")).await.unwrap_err().to_string();
-        let expected = "install etcd 3.4 to 3.7 (Debian: etcd-server), or name its folder with --etcd-bin-dir";
-        assert_eq!(error, format!("no etcd in {}: {expected}", empty.path()));
+        let expected = "install etcd 3.4 to 3.7 (Debian: etcd-server) or set --etcd-bin-dir";
+        assert_eq!(error, format!("etcd not found in {}; {expected}", empty.path()));
     }
 
     #[tokio::test]

@@ -63,7 +63,7 @@ pub enum VersionError {
         found: String,
     },
     /// An etcd that came out after this program.
-    #[error("etcd {found} is not known yet: 3.4 to 3.7 are supported")]
+    #[error("etcd {found} is too new: 3.4 to 3.7 are supported")]
     TooNew {
         /// The version that was found.
         found: String,
@@ -189,8 +189,8 @@ mod tests {
     fn strangers_are_told_apart() {
         let error = |text: &str| text.parse::<EtcdVersion>().unwrap_err().to_string();
         assert_eq!(error("3.3.27"), "etcd 3.3.27 is too old: 3.4 to 3.7 are supported");
-        assert_eq!(error("3.8.0-alpha.0"), "etcd 3.8.0 is not known yet: 3.4 to 3.7 are supported");
-        assert_eq!(error("4.0.0"), "etcd 4.0.0 is not known yet: 3.4 to 3.7 are supported");
+        assert_eq!(error("3.8.0-alpha.0"), "etcd 3.8.0 is too new: 3.4 to 3.7 are supported");
+        assert_eq!(error("4.0.0"), "etcd 4.0.0 is too new: 3.4 to 3.7 are supported");
         assert_eq!(error("3.5"), "\"3.5\" is not an etcd version: expected MAJOR.MINOR.PATCH");
         assert!(EtcdVersion::from_banner("").is_err());
     }

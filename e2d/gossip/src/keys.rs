@@ -174,7 +174,7 @@ mod tests {
     #[test]
     fn a_short_secret_is_refused() {
         let error = MasterSecret::new(Zeroizing::new(vec![7; 31])).err().unwrap();
-        assert_eq!(error.to_string(), "the gossip secret has 31 bytes, at least 32 are needed");
+        assert_eq!(error.to_string(), "gossip secret has 31 bytes, expected at least 32");
     }
 
     #[test]

@@ -271,7 +271,7 @@ async fn what_prevents_a_start_is_named() {
     let taken = TcpListener::bind(any_port()).await.unwrap().local_addr().unwrap();
     let holder = UdpSocket::bind(taken).await.unwrap();
     let error = Gossip::start(settings(1, 1, taken)).await.err().unwrap();
-    assert_eq!(error.to_string(), format!("gossip cannot listen on {taken}"));
+    assert_eq!(error.to_string(), format!("cannot listen for gossip on {taken}"));
     drop(holder);
     let mut wrong = settings(1, 1, any_port());
     wrong.engine.addr = SocketAddr::from((Ipv4Addr::UNSPECIFIED, 7980));

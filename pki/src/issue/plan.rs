@@ -352,18 +352,18 @@ mod tests {
 
     #[test]
     fn a_plan_is_told_in_sentences() {
-        let found = Found::Damaged { why: "server.key does not belong to server.crt".into() };
+        let found = Found::Damaged { why: "server.key is corrupt".into() };
         let authority = Validity { not_before: moment(400_000), not_after: moment(500_000) };
         let plan = decide(Some(&found), authority, moment(400_001));
         assert_eq!(
             plan.actions[0].to_string(),
-            "issue server until 2016-08-18T17:00:00Z, because server.key does not belong to server.crt"
+            "issue server, valid until 2016-08-18T17:00:00Z (server.key is corrupt)"
         );
-        assert_eq!(plan.report[0].1.to_string(), "issued, because server.key does not belong to server.crt");
+        assert_eq!(plan.report[0].1.to_string(), "issued (server.key is corrupt)");
         let late = decide(Some(&found), authority, moment(500_001));
         assert_eq!(
             late.report[0].1.to_string(),
-            "not issued: the authority is valid from 2015-08-19T16:00:00Z to 2027-01-15T08:00:00Z"
+            "not issued: the CA is only valid from 2015-08-19T16:00:00Z to 2027-01-15T08:00:00Z"
         );
     }
 }

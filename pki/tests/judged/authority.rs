@@ -83,7 +83,7 @@ fn an_authority_that_cannot_be_named_exactly_is_refused_before_it_issues() {
     let error = Authority::from_pem(bench.text("ca.crt").as_bytes(), bench.text("ca.key").as_bytes()).unwrap_err();
     assert_eq!(
         error.to_string(),
-        "the subject OU=a, OU=b, CN=two-units has a form that cannot be repeated as an issuer"
+        "CA subject OU=a, OU=b, CN=two-units has an unsupported encoding and cannot be used as an issuer name"
     );
 }
 
@@ -101,11 +101,11 @@ fn what_is_no_authority_is_told_apart() {
     };
     assert_eq!(
         load("ca.crt", "server.key"),
-        "the private key does not belong to the certificate of C=US, ST=MA, L=Boston, O=Critical Stack, CN=e2d-ca"
+        "private key does not match the certificate for C=US, ST=MA, L=Boston, O=Critical Stack, CN=e2d-ca"
     );
     assert_eq!(
         load("server.crt", "server.key"),
-        "the certificate of O=etcd, CN=etcd server is not an authority's: it says CA:FALSE, or its key usage lacks keyCertSign"
+        "certificate for O=etcd, CN=etcd server is not a CA certificate: it has CA:FALSE or lacks the keyCertSign key usage"
     );
     for (extension, name) in [("basicConstraints=CA:FALSE", "leaf"), ("keyUsage=cRLSign", "no-signer")] {
         bench.put("req.conf", "[req]\ndistinguished_name=n\n[n]\n");
@@ -114,12 +114,12 @@ fn what_is_no_authority_is_told_apart() {
             "req -x509 -config req.conf -key server.key -subj /CN={name} {constraint} -addext {extension} -out self.crt"
         ));
         let error = load("self.crt", "server.key");
-        assert!(error.starts_with(&format!("the certificate of CN={name} is not an authority's")), "{error}");
+        assert!(error.starts_with(&format!("certificate for CN={name} is not a CA certificate")), "{error}");
     }
-    assert_eq!(load("ca.key", "ca.key"), "the authority's certificate cannot be read: holds no CERTIFICATE section");
+    assert_eq!(load("ca.key", "ca.key"), "cannot parse the CA certificate: no CERTIFICATE block found");
     assert_eq!(
         load("ca.crt", "ca.crt"),
-        "the authority's private key cannot be used: holds no private key (RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)"
+        "invalid CA private key: no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)"
     );
     for (make, name) in [
         ("pkcs8 -topk8 -in ca.key -out locked.key -passout pass:x", "PKCS#8"),
@@ -127,12 +127,12 @@ fn what_is_no_authority_is_told_apart() {
     ] {
         bench.openssl(make);
         let error = load("ca.crt", "locked.key");
-        assert!(error.contains("the private key is encrypted; decrypt it first"), "{name}: {error}");
+        assert!(error.contains("private key is encrypted; decrypt it with"), "{name}: {error}");
     }
     bench.openssl("genpkey -algorithm ed25519 -out other.key");
-    assert!(load("ca.crt", "other.key").contains("not an RSA key of 2048 to 8192 bits and not an ECDSA key on P-256"));
+    assert!(load("ca.crt", "other.key").contains("expected RSA (2048 to 8192 bits) or ECDSA P-256"));
     bench.openssl("genrsa -out small.key 1024");
-    assert!(load("ca.crt", "small.key").contains("not an RSA key of 2048 to 8192 bits"));
+    assert!(load("ca.crt", "small.key").contains("expected RSA (2048 to 8192 bits)"));
 }
 
 /// While one authority follows another, `ca.crt` holds both.

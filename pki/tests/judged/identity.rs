@@ -67,33 +67,30 @@ fn each_fault_is_named() {
     assert_eq!(with(&|f| f.key = bench.path("no.key")), "no.key does not exist");
     assert_eq!(with(&|f| f.certificate = bench.path("no.crt")), "no.crt does not exist");
     assert_eq!(with(&|f| f.authorities[0] = bench.path("no.crt")), "no.crt does not exist");
-    assert_eq!(with(&|f| f.authorities.clear()), "no authority is given, so nobody could be trusted");
+    assert_eq!(with(&|f| f.authorities.clear()), "no trusted CA is configured");
     bench.put("text.crt", "hello");
     assert_eq!(
         with(&|f| f.certificate = bench.path("text.crt")),
-        "text.crt cannot be used: not PEM: no line starts with -----BEGIN"
+        "cannot load text.crt: not PEM: no -----BEGIN line found"
     );
     assert_eq!(
         with(&|f| f.certificate = bench.path("server.key")),
-        "server.key cannot be used: holds no CERTIFICATE section"
+        "cannot load server.key: no CERTIFICATE block found"
     );
     bench.mode("server.crt", 0o600);
     assert_eq!(
         with(&|f| f.key = bench.path("server.crt")),
-        "server.crt cannot be used: holds no private key (RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)"
+        "cannot load server.crt: no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)"
     );
     bench.put("damaged.crt", "-----BEGIN CERTIFICATE-----\nAAEC\n-----END CERTIFICATE-----\n");
     assert_eq!(
         with(&|f| f.certificate = bench.path("damaged.crt")),
-        "damaged.crt cannot be used: not an X.509 certificate, or a damaged one"
+        "cannot load damaged.crt: invalid X.509 certificate"
     );
-    assert_eq!(
-        with(&|f| f.key = bench.path("peer.key")),
-        "the private key peer.key does not belong to the certificate server.crt"
-    );
+    assert_eq!(with(&|f| f.key = bench.path("peer.key")), "private key peer.key does not match certificate server.crt");
     assert_eq!(
         with(&|f| f.authorities[0] = bench.path("peer.crt")),
-        "peer.crt holds the certificate of O=etcd, CN=etcd peer, which is no authority's"
+        "peer.crt is not a CA certificate (subject O=etcd, CN=etcd peer)"
     );
     bench.put("other.crt", stranger.text("ca.crt"));
     let mut strange = good.clone();
@@ -105,16 +102,19 @@ fn each_fault_is_named() {
     bench.mode("locked.key", 0o600);
     assert_eq!(
         with(&|f| f.key = bench.path("locked.key")),
-        "locked.key cannot be used: the private key is encrypted; decrypt it first: openssl pkey -in FILE -out NEW-FILE"
+        "cannot load locked.key: private key is encrypted; decrypt it with `openssl pkey -in FILE -out NEW-FILE`"
     );
     bench.openssl("genpkey -algorithm x25519 -out agreement.key");
     bench.mode("agreement.key", 0o600);
-    assert_eq!(with(&|f| f.key = bench.path("agreement.key")), "agreement.key holds a private key that cannot be used");
+    assert_eq!(
+        with(&|f| f.key = bench.path("agreement.key")),
+        "agreement.key contains an invalid or unsupported private key"
+    );
     bench.openssl("req -new -key server.key -subj /CN=one -out one.csr");
     bench.openssl("x509 -req -in one.csr -CA ca.crt -CAkey ca.key -set_serial 7 -days 365 -out one.crt");
     assert_eq!(
         with(&|f| f.certificate = bench.path("one.crt")),
-        "one.crt is X.509 version 1, and only version 3 is accepted: issue it anew"
+        "one.crt is X.509 version 1, but version 3 is required; reissue the certificate"
     );
 }
 
@@ -123,10 +123,13 @@ fn dates_are_told() {
     let bench = tree();
     let at = |now| Identity::load(&files(&bench, "server"), now).unwrap_err().to_string();
     let path = bench.path("server.crt");
-    assert_eq!(at(now() + days(366)), format!("{path} expired at 2027-11-22T12:00:00Z; it is 2027-11-23T12:00:00Z"));
+    assert_eq!(
+        at(now() + days(366)),
+        format!("{path} expired at 2027-11-22T12:00:00Z; current time is 2027-11-23T12:00:00Z")
+    );
     assert_eq!(
         at(now() - days(1)),
-        format!("{path} is not valid before 2026-11-22T11:00:00Z; it is 2026-11-21T12:00:00Z")
+        format!("{path} is not valid before 2026-11-22T11:00:00Z; current time is 2026-11-21T12:00:00Z")
     );
     // An authority outlives its leaves, unless it is another's.
     let old = Bench::new();

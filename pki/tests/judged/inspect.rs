@@ -71,7 +71,7 @@ fn a_good_tree_is_shown_as_such() {
     );
     assert_eq!(
         lines[8],
-        ["server.key", "private key", "-", "-", "-", "-", "-", "-", "-", "-", "-", "0600", "of server.crt"]
+        ["server.key", "private key", "-", "-", "-", "-", "-", "-", "-", "-", "-", "0600", "matches server.crt"]
     );
 
     let json: serde_json::Value = serde_json::from_str(&inspect::json(&inspection)).unwrap();
@@ -119,13 +119,13 @@ fn every_fault_is_an_answer_and_ends_nothing() {
         Content::Unknown { why } | Content::UnusableKey { why } => why.replace(&format!("{}/", bench.folder), ""),
         other => panic!("{name}: {other:?}"),
     };
-    assert_eq!(why("noise.pem"), "not PEM: no line starts with -----BEGIN");
-    assert_eq!(why("empty.crt"), "not PEM: no line starts with -----BEGIN");
-    assert_eq!(why("torn.crt"), "damaged PEM: a section has no end or is not base64");
-    assert_eq!(why("ignored.txt"), "not PEM: no line starts with -----BEGIN");
+    assert_eq!(why("noise.pem"), "not PEM: no -----BEGIN line found");
+    assert_eq!(why("empty.crt"), "not PEM: no -----BEGIN line found");
+    assert_eq!(why("torn.crt"), "invalid PEM: a block has no END line or is not base64");
+    assert_eq!(why("ignored.txt"), "not PEM: no -----BEGIN line found");
     assert_eq!(why("/nowhere.crt"), "/nowhere.crt does not exist");
     assert_eq!(why("/dev/zero"), "/dev/zero is not a regular file");
-    assert!(why("locked.key").starts_with("the private key is encrypted"));
+    assert!(why("locked.key").starts_with("private key is encrypted"));
     assert_eq!(verdict(&inspection, "swapped.crt").1, PrivateKeyFile::Found(path("server.key")));
     assert_eq!(verdict(&inspection, "client.crt").1, PrivateKeyFile::Another(path("client.key")));
     assert_eq!(verdict(&inspection, "one.crt").0, Verdict::Trusted(path("ca.crt")));
@@ -135,7 +135,7 @@ fn every_fault_is_an_answer_and_ends_nothing() {
     assert_eq!((file("peer.key").exposure, file("ca.key").exposure), (Some(Exposure::World), Some(Exposure::Group)));
     let table = inspect::table(&inspection, now());
     assert!(
-        table.contains("0644 EVERYBODY") && table.contains("0640 group") && table.contains(", NOT client.key"),
+        table.contains("0644 WORLD") && table.contains("0640 group") && table.contains(", MISMATCH with client.key"),
         "{table}"
     );
     serde_json::from_str::<serde_json::Value>(&inspect::json(&inspection)).unwrap();
@@ -153,7 +153,7 @@ fn time_and_version_make_a_verdict() {
     let inspection = inspect(std::slice::from_ref(&bench.folder), today.max(now()));
     assert_eq!(
         verdict(&inspection, "one.crt").0,
-        Verdict::Refused("X.509 version 1: strict verifiers take version 3 only".into())
+        Verdict::Refused("X.509 version 1: strict verifiers require version 3".into())
     );
 }
 
@@ -187,10 +187,7 @@ fn what_is_to_be_mended_is_told() {
     );
 
     let elsewhere = ["10.0.0.2".parse().unwrap()].into();
-    assert_eq!(
-        told(&elsewhere, now()),
-        ["peer", "server"].map(|name| format!("{name}.crt it is not good for 10.0.0.2"))
-    );
+    assert_eq!(told(&elsewhere, now()), ["peer", "server"].map(|name| format!("{name}.crt no SAN for 10.0.0.2")));
     bench.mode("server.key", 0o640);
     bench.put("peer.crt", "no certificate");
     std::fs::remove_file(bench.path("client.key")).unwrap();
@@ -198,9 +195,9 @@ fn what_is_to_be_mended_is_told() {
     assert_eq!(
         told(&hosts, now()),
         [
-            "client.crt its private key is not here",
-            "peer.crt not PEM: no line starts with -----BEGIN",
-            "server.key its group can reach the key",
+            "client.crt private key not found",
+            "peer.crt not PEM: no -----BEGIN line found",
+            "server.key private key is group-accessible",
         ]
     );
 }

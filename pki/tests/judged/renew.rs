@@ -80,7 +80,7 @@ fn what_others_issued_is_left_alone() {
     }
     let states = renew_all(&bench, now() + days(364));
     assert!(
-        matches!(&states[..], [(_, State::Left { why, .. })] if why.starts_with("none of the authorities")),
+        matches!(&states[..], [(_, State::Left { why, .. })] if why.starts_with("no CA key found for issuer")),
         "{states:?}"
     );
     assert_eq!(bench.text("server.key"), stranger.text("server.key"));

@@ -86,7 +86,7 @@ fn doing_it_again_does_nothing_until_a_third_of_the_life_is_left() {
     assert_eq!(serials(), written);
     let renewed = bench.issue(&authority, &leaves(), due);
     assert_eq!(renewed.done.len(), 3);
-    assert!(reasons(&renewed)[0].ends_with("because it expires at 2027-11-22T12:00:00Z"), "{:?}", reasons(&renewed));
+    assert!(reasons(&renewed)[0].ends_with("(expires at 2027-11-22T12:00:00Z)"), "{:?}", reasons(&renewed));
     assert!(serials().iter().all(|serial| !written.contains(serial)));
 }
 
@@ -103,14 +103,19 @@ fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
         ("server.key is missing", same.clone(), |b, _| std::fs::remove_file(b.path("server.key")).unwrap(), days(0)),
         ("server.key not PEM", same.clone(), |b, _| drop(b.put("server.key", "x")), days(0)),
         (
-            "server.crt damaged PEM",
+            "server.crt: invalid PEM",
             same.clone(),
             |b, _| drop(b.put("server.crt", "-----BEGIN CERTIFICATE-----\n")),
             days(0),
         ),
-        ("server.key does not belong", same.clone(), |b, s| drop(b.put("server.key", s.text("server.key"))), days(0)),
         (
-            "not issued by this authority but by C=US",
+            "server.key: private key does not match",
+            same.clone(),
+            |b, s| drop(b.put("server.key", s.text("server.key"))),
+            days(0),
+        ),
+        (
+            "signed by a different CA, C=US",
             same.clone(),
             |b, s| {
                 b.put("server.key", s.text("server.key"));
@@ -118,14 +123,9 @@ fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
             },
             days(0),
         ),
+        ("SANs changed", one(|leaf| leaf.serving(&BTreeSet::from([Host::Dns("new".into())]))), no_damage, days(0)),
         (
-            "its hosts are others",
-            one(|leaf| leaf.serving(&BTreeSet::from([Host::Dns("new".into())]))),
-            no_damage,
-            days(0),
-        ),
-        (
-            "its subject is another",
+            "subject changed",
             one(|mut leaf| {
                 leaf.subject = e2d_pki::Name::new("etcd server");
                 leaf
@@ -134,7 +134,7 @@ fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
             days(0),
         ),
         (
-            "its usages are others",
+            "key usages changed",
             one(|mut leaf| {
                 leaf.usage = e2d_pki::Usage::Server;
                 leaf
@@ -142,9 +142,9 @@ fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
             no_damage,
             days(0),
         ),
-        ("everybody on this machine could reach its key", same.clone(), |b, _| b.mode("server.key", 0o644), days(0)),
-        ("it is not valid before 2026-11-22T11:00:00Z", same.clone(), no_damage, days(-2)),
-        ("it expired at 2027-11-22T12:00:00Z", same.clone(), no_damage, days(400)),
+        ("private key was world-accessible", same.clone(), |b, _| b.mode("server.key", 0o644), days(0)),
+        ("not valid before 2026-11-22T11:00:00Z", same.clone(), no_damage, days(-2)),
+        ("expired at 2027-11-22T12:00:00Z", same.clone(), no_damage, days(400)),
     ];
     for (expected, wanted, damage, later) in cases {
         let bench = Bench::new();
@@ -178,7 +178,7 @@ fn a_version_1_certificate_is_replaced() {
     let wanted: Vec<_> = leaves().into_iter().filter(|leaf| leaf.stem == "client").collect();
     let outcome = bench.issue(&authority, &wanted, now());
     let [done] = &reasons(&outcome)[..] else { panic!("{:?}", outcome.plan) };
-    assert!(done.ends_with("because it is not X.509 version 3"), "{done}");
+    assert!(done.ends_with("(not X.509 version 3)"), "{done}");
     assert!(bench.openssl("x509 -in client.crt -noout -text").contains("Version: 3 (0x2)"));
 }
 

@@ -353,9 +353,12 @@ mod tests {
         for errno in [Errno::NOSPC, Errno::DQUOT] {
             let error = undecoded(errno);
             let needed = manifest.plain.size_bytes + SPARE_BYTES;
-            assert_eq!(error.to_string(), format!("/scratch needs {needed} bytes, and its file system has 9"));
+            assert_eq!(
+                error.to_string(),
+                format!("not enough disk space for /scratch: need {needed} bytes, 9 available")
+            );
             assert!(!error.is_damage());
         }
-        assert_eq!(undecoded(Errno::IO).to_string(), "/scratch cannot be written");
+        assert_eq!(undecoded(Errno::IO).to_string(), "cannot write /scratch");
     }
 }

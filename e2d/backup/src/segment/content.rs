@@ -315,7 +315,7 @@ mod tests {
             let (name, segment) = segment(places);
             assert!(encode(&segment, &name, None).is_err(), "{places:?}");
             let stored = pack(&segment, &name, None).unwrap();
-            assert_eq!(decode(&stored, &name, None).unwrap_err(), "a change is missing in it", "{places:?}");
+            assert_eq!(decode(&stored, &name, None).unwrap_err(), "records are incomplete", "{places:?}");
         }
     }
 }

@@ -134,7 +134,7 @@ mod tests {
         assert!(Key::new(vec!["n".repeat(200); 3].join("/")).is_err());
         assert_eq!(
             Key::new("a/../b").unwrap_err().to_string(),
-            r#""a/../b" is not an object key: names do not begin with a dot"#
+            r#"invalid object key "a/../b": path components must not start with a dot"#
         );
     }
 

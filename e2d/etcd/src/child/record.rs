@@ -156,7 +156,10 @@ mod tests {
     #[test]
     fn a_newer_format_or_a_broken_record_is_an_error() {
         assert!(
-            Record::parse(GOLDEN.replace(":1,\"run", ":2,\"run").as_bytes()).unwrap_err().to_string().contains("newer")
+            Record::parse(GOLDEN.replace(":1,\"run", ":2,\"run").as_bytes())
+                .unwrap_err()
+                .to_string()
+                .contains("unsupported format")
         );
         for cut in 0..GOLDEN.len() {
             assert!(Record::parse(&GOLDEN.as_bytes()[..cut]).is_err());

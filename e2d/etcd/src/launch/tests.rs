@@ -178,12 +178,17 @@ fn what_etcd_would_refuse_is_refused_before() {
         change(&mut wrong);
         wrong.args(EtcdVersion::new(Minor::V3_6, 16)).unwrap_err().to_string()
     };
-    assert_eq!(refused(|l| l.name = "a,b".to_owned()), "member name \"a,b\" is empty or has one of `=`, `,`");
+    assert_eq!(
+        refused(|l| l.name = "a,b".to_owned()),
+        "invalid member name \"a,b\": must not be empty or contain `=` or `,`"
+    );
     assert_eq!(refused(|l| l.data_dir = "data".into()), "path \"data\" is not absolute");
-    assert_eq!(refused(|l| l.client.advertise.clear()), "no client URLs given");
-    assert!(refused(|l| l.peer.listen = urls(&["https://host:2380"])).contains("is not an IP address"));
-    assert!(refused(|l| l.peer_tls = None).contains("needs a certificate"));
-    assert!(refused(|l| l.name = "n3".to_owned()).contains("is not in the list"));
-    assert!(refused(|l| l.tuning.heartbeat = Some(Duration::from_millis(300))).contains("five heartbeats"));
-    assert!(refused(|l| l.tuning.election = Some(Duration::from_secs(51))).contains("50 s"));
+    assert_eq!(refused(|l| l.client.advertise.clear()), "no client URLs configured");
+    assert!(refused(|l| l.peer.listen = urls(&["https://host:2380"])).contains("must be an IP address"));
+    assert!(refused(|l| l.peer_tls = None).contains("requires a certificate"));
+    assert!(refused(|l| l.name = "n3".to_owned()).contains("are not in the initial cluster"));
+    assert!(
+        refused(|l| l.tuning.heartbeat = Some(Duration::from_millis(300))).contains("5 times the heartbeat interval")
+    );
+    assert!(refused(|l| l.tuning.election = Some(Duration::from_secs(51))).contains("50s"));
 }

@@ -128,7 +128,7 @@ async fn a_lone_survivor_says_what_it_knows(parts: Parts) {
     ] {
         let error = result.unwrap_err();
         assert!(matches!(error.kind, Kind::Timeout | Kind::NoLeader | Kind::NoQuorum), "{error}");
-        assert_eq!(error.effect == Effect::Unknown, error.call == "mark as restored", "{error}");
+        assert_eq!(error.effect == Effect::Unknown, error.call == "write restore marker", "{error}");
     }
 }
 

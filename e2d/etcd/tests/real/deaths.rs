@@ -94,7 +94,7 @@ async fn a_flipped_byte_in_the_log(parts: Parts) {
     let at = frames[frames.len() / 2 + 1] - 9;
     file.read_exact_at(&mut byte, at).unwrap();
     file.write_all_at(&[!byte[0]], at).unwrap();
-    let exit = both_find(&mut node, "does not fit its sum").await;
+    let exit = both_find(&mut node, "CRC mismatch").await;
     assert_eq!(exit.cause, Cause::DataCorrupt, "{exit:?}");
 }
 
@@ -122,7 +122,7 @@ async fn a_damaged_length_in_the_log(parts: Parts) {
     let middle = frames[frames.len() / 2];
     file.write_all_at(&[0x7f], middle + 5).unwrap();
     match node.inspect() {
-        Contents::Damaged(damage) => assert!(damage.what.contains("intact records stand behind it"), "{damage:?}"),
+        Contents::Damaged(damage) => assert!(damage.what.contains("followed by valid records"), "{damage:?}"),
         other => panic!("{other:?}"),
     }
     match parts.minor {

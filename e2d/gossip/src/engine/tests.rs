@@ -33,10 +33,10 @@ fn give(to: &mut Engine, from: &mut Engine, payload: &[u8]) -> Output {
 #[test]
 fn an_unusable_setting_is_named() {
     let new = |settings| Engine::new(settings, Moment(0), 1).err().map(|error| error.to_string());
-    assert_eq!(new(Settings { boot: BootId(0), ..settings(1) }).unwrap(), "boot id 0 is reserved");
+    assert_eq!(new(Settings { boot: BootId(0), ..settings(1) }).unwrap(), "boot ID 0 is reserved");
     for addr in ["0.0.0.0:7980", "10.0.0.1:0", "[::]:7980", "224.0.0.1:7980"] {
         let error = new(Settings { addr: addr.parse().unwrap(), ..settings(1) }).unwrap();
-        assert_eq!(error, format!("{addr} cannot be advertised: peers need a concrete address and port"));
+        assert_eq!(error, format!("cannot advertise {addr}: peers need a specific address and port"));
     }
     assert_eq!(new(settings(1)), None);
 }

@@ -85,7 +85,7 @@ mod tests {
         let state = state(&folder);
         let held = acquire(&state, PATIENCE).unwrap();
         let Err(Trouble::Absent(why)) = acquire(&state, Duration::ZERO) else { panic!("two holders") };
-        assert_eq!(why, "its lock was held by another process for 0ns");
+        assert_eq!(why, "timed out after 0ns waiting for another process to release the store lock");
         drop(held);
         acquire(&state, Duration::ZERO).unwrap();
     }

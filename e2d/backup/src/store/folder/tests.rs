@@ -90,7 +90,7 @@ async fn a_folder_whose_mount_is_missing_is_unreachable() {
     scene.store.location.mounts.wanted = table.into();
     let errors = errors(&scene.store, "lineage").await;
     assert!(all(&errors, 5, Disposition::Retry), "{errors:?}");
-    assert!(format!("{:?}", errors[0]).contains("nothing is mounted there"), "{errors:?}");
+    assert!(format!("{:?}", errors[0]).contains("is not mounted"), "{errors:?}");
     let table = scene.root.join("../mountinfo");
     fs::write(&table, format!("40 22 0:5 / {} rw - nfs4 nas:/b rw\n", scene.root)).unwrap();
     scene.store.location.mounts.present = table.into();
@@ -278,10 +278,7 @@ async fn what_fills_a_store_leaves_room_to_others() {
     let archive = async |mib: usize| store.put_stream(&key("archives/a"), &mut &bytes[..mib << 20]).await;
     let error = archive(20).await.unwrap_err();
     assert_eq!(error.disposition(), Disposition::Wait);
-    assert!(
-        format!("{error:?}").contains("it would leave 9 MiB of this file system free, and 10 MiB are kept"),
-        "{error:?}"
-    );
+    assert!(format!("{error:?}").contains("would leave 9 MiB free, but 10 MiB are reserved"), "{error:?}");
     assert_eq!(fs::read_dir(scene.root.join(STATE_FOLDER)).unwrap().count(), 0, "a part was left");
     assert!(!scene.root.join("archives").exists());
     assert_eq!(archive(5).await.unwrap(), 5 * MIB);

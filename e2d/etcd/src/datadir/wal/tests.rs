@@ -126,13 +126,13 @@ fn segments_are_one_chain() {
     assert_eq!(read_segments(&[(5, &second.bytes)]).unwrap().last.index, 11, "older ones are deleted in time");
 
     let what = |result| damage(result).1;
-    assert_eq!(what(read_segments(&[(3, &first.bytes), (5, &second.bytes)])), "the segment before it is missing");
+    assert_eq!(what(read_segments(&[(3, &first.bytes), (5, &second.bytes)])), "previous WAL segment is missing");
     let stranger = Writer::after(first.crc ^ 1);
     let error = what(read_segments(&[(4, &first.bytes), (5, &stranger.bytes)]));
-    assert_eq!(error, "it does not go on where the segment before it ends");
+    assert_eq!(error, "CRC does not match the previous WAL segment");
     // Only the newest segment may end in a torn record.
     let cut = &first.bytes[..first.bytes.len() - 20];
-    assert_eq!(what(read_segments(&[(4, cut), (5, &second.bytes)])), "a record is not whole, and later segments exist");
+    assert_eq!(what(read_segments(&[(4, cut), (5, &second.bytes)])), "truncated record before the last WAL segment");
 }
 
 #[test]
@@ -141,14 +141,17 @@ fn another_members_segment_is_found() {
     let mut second = Writer { bytes: Vec::new(), crc: first.crc };
     second.frame(&Record { kind: 4, crc: first.crc, data: Vec::new() });
     second.put(1, &Metadata { node: MEMBER + 1, cluster: CLUSTER });
-    assert_eq!(damage(read_segments(&[(0, &first.bytes), (1, &second.bytes)])).1, "segments of different members");
+    assert_eq!(
+        damage(read_segments(&[(0, &first.bytes), (1, &second.bytes)])).1,
+        "WAL segments belong to different members"
+    );
 }
 
 #[test]
 fn missing_entries_are_found() {
     let mut writer = ten();
     writer.entry(2, 12, b"");
-    assert_eq!(damage(read_segments(&[(0, &writer.bytes)])).1, "entries are missing");
+    assert_eq!(damage(read_segments(&[(0, &writer.bytes)])).1, "raft entries are missing");
 }
 
 #[test]
@@ -160,7 +163,7 @@ fn a_flipped_byte_is_damage_and_says_whose() {
     match read_segments(&[(0, &bytes)]).unwrap_err() {
         WalError::Damaged { offset, what, ids, .. } => {
             assert!(offset <= middle as u64 && offset > middle as u64 - 400, "{offset}");
-            assert_eq!(what, "a record does not fit its sum");
+            assert_eq!(what, "record CRC mismatch");
             assert_eq!(ids, Some((ClusterId(CLUSTER), MemberId(MEMBER))));
         }
         other => panic!("{other}"),
@@ -176,10 +179,7 @@ fn a_damaged_length_does_not_pass_for_a_torn_end() {
         let mut bytes = writer.preallocated();
         bytes[fifth..fifth + 8].copy_from_slice(&wrong.to_le_bytes());
         let (offset, what) = damage(read_segments(&[(0, &bytes)]));
-        assert_eq!(
-            (offset, what.as_str()),
-            (fifth as u64, "a record is not whole, and intact records stand behind it")
-        );
+        assert_eq!((offset, what.as_str()), (fifth as u64, "truncated record is followed by valid records"));
     }
     assert_eq!(whole.last.index, 10);
 }
@@ -216,11 +216,11 @@ fn a_sparse_giant_costs_nothing() {
     std::fs::write(&path, &bytes).unwrap();
     std::fs::File::options().write(true).open(&path).unwrap().set_len(1 << 40).unwrap();
     let error = damage(read(Utf8Path::from_path(dir.path()).unwrap()));
-    assert_eq!(error.1, "a record is larger than 128 MiB");
+    assert_eq!(error.1, "record exceeds 128 MiB");
     std::fs::write(&path, ten().bytes).unwrap();
     std::fs::File::options().write(true).open(&path).unwrap().set_len(1 << 40).unwrap();
     let error = damage(read(Utf8Path::from_path(dir.path()).unwrap()));
-    assert_eq!(error.1, "more than 1 GiB stands behind the last record");
+    assert_eq!(error.1, "more than 1 GiB follows the last record");
 }
 
 proptest! {
@@ -248,7 +248,7 @@ proptest! {
                 prop_assert_eq!(wal.last.index == 10, kept);
             }
             // Before the metadata there is no telling whose it is.
-            Err(WalError::Damaged { what, .. }) => prop_assert_eq!(what, "it does not say whose it is"),
+            Err(WalError::Damaged { what, .. }) => prop_assert_eq!(what, "metadata record is missing"),
             Err(other) => panic!("{other}"),
         }
     }
