@@ -7,6 +7,7 @@ use aws_smithy_http_client::tls::Provider;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
 use aws_smithy_http_client::{Builder, Connector};
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
+use e2d_support::code::Code;
 
 /// Variables that can move a credential endpoint from its plain HTTP default to HTTPS.
 const CREDENTIAL_ENDPOINTS: [&str; 2] = ["AWS_EC2_METADATA_SERVICE_ENDPOINT", "AWS_CONTAINER_CREDENTIALS_FULL_URI"];
@@ -46,7 +47,7 @@ fn proxy() -> Option<ProxyConfig> {
     }
     let Ok(proxy) = ProxyConfig::https(url) else {
         // The value may contain a password.
-        tracing::warn!("ignoring HTTPS_PROXY: expected an http:// or https:// URL");
+        tracing::warn!(reason = %Code::ProxyUrlInvalid, "ignoring HTTPS_PROXY: expected an http:// or https:// URL");
         return None;
     };
     Some(proxy.no_proxy(exempt))

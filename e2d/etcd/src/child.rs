@@ -25,6 +25,7 @@ use crate::launch::{Gate, Launch, LaunchError, extra};
 use crate::programs::Program;
 use crate::socket;
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_support::code::Code;
 use process::Identity;
 use rustix::process::Signal;
 use std::fmt;
@@ -354,7 +355,11 @@ impl Child {
                 let status = process::reap(self.pidfd.get_ref());
                 let exit = explain(&self.home, self.record.run, status).unwrap_or_else(|_| exit::classify(status, ""));
                 if let Err(error) = Record::forget(&self.home) {
-                    tracing::warn!(%error, "failed to remove etcd process state file");
+                    tracing::warn!(
+                        reason = %Code::EtcdPidFileError,
+                        %error,
+                        "failed to remove etcd process state file"
+                    );
                 }
                 tracing::info!(pid = self.pid(), cause = ?exit.cause, "etcd exited");
                 exit
@@ -372,7 +377,12 @@ impl Child {
         if let Ok(exit) = tokio::time::timeout(patience, self.ended()).await {
             return exit;
         }
-        tracing::warn!(pid = self.pid(), ?patience, "etcd did not stop gracefully; sending SIGKILL");
+        tracing::warn!(
+            reason = %Code::EtcdStopTimeout,
+            pid = self.pid(),
+            ?patience,
+            "etcd did not stop gracefully; sending SIGKILL"
+        );
         self.kill().await
     }
 

@@ -17,6 +17,7 @@ use aws_sdk_s3::primitives::ByteStream;
 use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart};
 use bytes::{Bytes, BytesMut};
 use e2d_backup::store::{Condition, Disposition, Key, Store as _, StoreError, again};
+use e2d_support::code::Code;
 use std::io;
 use std::pin::pin;
 use std::time::Duration;
@@ -140,6 +141,7 @@ impl Target {
         if !matches!(aborted, Ok(Ok(_))) {
             let needs = "s3:AbortMultipartUpload";
             tracing::warn!(
+                reason = %Code::PartialUploadLeft,
                 object = self.object,
                 needs,
                 "failed to abort multipart upload; its parts remain in the bucket"

@@ -11,6 +11,7 @@ use crate::keys::{DataKey, KeyError, Keys};
 use crate::store::{Disposition, Store, StoreError, again};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::id::{Nonce, Revision};
+use e2d_support::code::Code;
 use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
 use std::sync::Arc;
@@ -113,7 +114,7 @@ pub async fn replay(
         if sizes.len() == known {
             return Err(error.into());
         }
-        tracing::warn!(%error, "skipping unusable delta; trying another delta chain");
+        tracing::warn!(reason = %Code::DeltaSkipped, %error, "skipping unusable delta; trying another delta chain");
         unfit = Some(error);
     }
     in_thread(move || replay.finish()).await.map_err(failed)?;

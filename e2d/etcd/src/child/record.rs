@@ -10,6 +10,7 @@ use crate::launch::Gate;
 use crate::version::EtcdVersion;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::id::Digest;
+use e2d_support::code::Code;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::io;
@@ -91,7 +92,12 @@ impl Record {
     pub(super) fn complete(&mut self, identity: Identity, home: &Utf8Path) {
         self.identity = Some(identity);
         if let Err(error) = self.save(home) {
-            tracing::warn!(pid = identity.pid(), %error, "failed to update etcd process state file");
+            tracing::warn!(
+                reason = %Code::EtcdPidFileError,
+                pid = identity.pid(),
+                %error,
+                "failed to update etcd process state file"
+            );
         }
     }
 
@@ -106,7 +112,12 @@ impl Record {
         match Self::parse(&bytes) {
             Ok(record) => Ok(Some(record)),
             Err(error) => {
-                tracing::warn!(%home, %error, "ignoring invalid etcd process state file");
+                tracing::warn!(
+                    reason = %Code::EtcdPidFileError,
+                    %home,
+                    %error,
+                    "ignoring invalid etcd process state file"
+                );
                 Ok(None)
             }
         }

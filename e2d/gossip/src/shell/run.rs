@@ -9,6 +9,7 @@ use crate::keys::Keyring;
 use crate::packet::MAX_DATAGRAM_BYTES;
 use bytes::Bytes;
 use e2d_core::time::Moment;
+use e2d_support::code::Code;
 use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
@@ -249,8 +250,17 @@ impl Run {
             Event::Up(peer) => tracing::info!(%peer, "peer is up"),
             Event::Down(peer) => tracing::info!(%peer, "peer is down"),
             Event::Replaced { old, new } => tracing::info!(%old, %new, "peer was replaced"),
-            Event::Cloned { one, other } => tracing::error!(%one, %other, "duplicate node ID in gossip"),
-            Event::Refused(why) => tracing::warn!(%why, "gossip rejected a local request"),
+            Event::Cloned { one, other } => tracing::error!(
+                reason = %Code::GossipDuplicateNode,
+                %one,
+                %other,
+                "duplicate node ID in gossip"
+            ),
+            Event::Refused(why) => tracing::warn!(
+                reason = %Code::GossipRequestRejected,
+                %why,
+                "gossip rejected a local request"
+            ),
             Event::Item { origin, topic, counter, .. } => {
                 tracing::debug!(%origin, topic, counter, "received gossip item")
             }

@@ -6,6 +6,7 @@
 use crate::packet::MAX_FRAME_BYTES;
 use crate::places::Places;
 use bytes::Bytes;
+use e2d_support::code::Code;
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -45,7 +46,7 @@ pub(super) fn accept(listener: TcpListener, tasks: &TaskTracker, stop: &Cancella
                     });
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "failed to accept gossip connection");
+                    tracing::warn!(reason = %Code::GossipAcceptFailed, %error, "failed to accept gossip connection");
                     stop.run_until_cancelled(tokio::time::sleep(PAUSE)).await;
                 }
             }

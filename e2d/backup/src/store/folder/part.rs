@@ -9,6 +9,7 @@ use super::lock;
 use super::place::{self, Location, State, Trouble};
 use super::room;
 use crate::rename::rename_new;
+use e2d_support::code::Code;
 use rustix::fs::{AtFlags, Dir, FlockOperation, Mode, OFlags};
 use rustix::io::Errno;
 use std::fs::File;
@@ -144,7 +145,12 @@ pub(super) fn sweep(location: &Location) -> Result<(), Trouble> {
             Ok(()) => tracing::info!(name = ?name, "removed partial object left by an interrupted write"),
             Err(Errno::WOULDBLOCK | Errno::NOENT) => {}
             Err(errno) => {
-                tracing::warn!(name = ?name, error = %errno, "failed to remove partial object from the backup store")
+                tracing::warn!(
+                    reason = %Code::PartialUploadLeft,
+                    name = ?name,
+                    error = %errno,
+                    "failed to remove partial object from the backup store"
+                );
             }
         }
     }
