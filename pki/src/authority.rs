@@ -1,7 +1,7 @@
-//! Certificate authorities: made, loaded, saved, and issuing.
+//! Creates and loads CAs, and signs certificates with them.
 //!
-//! An authority is its certificate with its key, and the two are checked to belong together before
-//! anything else. Whether it is still valid is for the caller's clock: see [`crate::issue`].
+//! A CA is a certificate and its key, which are checked to match before any use. Expiry is checked against the
+//! caller's clock; see [`crate::issue`].
 
 use crate::certificate::{Certificate, CertificateError};
 use crate::clock::Validity;

@@ -1,6 +1,6 @@
-//! Certificates as plain data: what one says, not whether it is true.
+//! Parses X.509 certificates into plain data, without verifying them.
 //!
-//! Whether somebody trusted signed it is asked of [`crate::inspect`] and of TLS itself.
+//! [`crate::inspect`] and the TLS handshake check signatures and trust.
 
 use crate::clock::Validity;
 use crate::host::Host;

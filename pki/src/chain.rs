@@ -1,4 +1,4 @@
-//! Whether a verifier would accept a chain: asked of webpki, as rustls will ask it.
+//! Verifies certificate chains with webpki, the same way rustls does.
 
 use crate::clock::unix_time;
 use crate::leaf::Usage;

@@ -1,4 +1,4 @@
-//! Wall-clock time as the libraries around us want it. Nobody here reads a clock.
+//! Converts timestamps to the types that the TLS and X.509 libraries use. Never reads a clock.
 
 use jiff::{SignedDuration, Timestamp};
 use rustls_pki_types::UnixTime;

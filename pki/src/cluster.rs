@@ -1,9 +1,9 @@
-//! The certificates of a Kubernetes control plane: which authorities a cluster has, and what each program of a
-//! controller shows to whom.
+//! The CAs of a Kubernetes control plane and the certificates of each component.
 //!
-//! Places and subjects are those of the system before, which people and other stacks rely on. What differs: each
-//! certificate is for one purpose, and nothing but the administrator's bears `system:masters`. Whatever reads metrics has
-//! none of etcd's authority, to which each is full access: on the controller itself, e2d passes etcd's metrics on without.
+//! Paths and subjects match the Pulumi module's, because operators and other stacks rely on them. Unlike there, each
+//! certificate has one purpose and only the admin certificate has `system:masters`. Metrics scrapers get no
+//! certificate from the etcd CA, since any such certificate grants full access; on the controller, e2d proxies etcd's
+//! metrics without requiring one.
 
 pub mod secrets;
 

@@ -1,25 +1,24 @@
-//! The secret from which the keys of gossip are derived.
+//! Derives the secret from which gossip keys are derived in turn.
 //!
-//! By default every node has the authority's private key, as with the old program, and the secret is a
-//! function of that key: HKDF-SHA256 (RFC 5869), no salt, a label of its own as `info`, over the key's
-//! numbers in their canonical form, so that one key gives one secret in whatever file format it lies.
-//! Nothing of the key can be found from the secret. (The old program hashed the key file's DER, and
-//! used the result for three purposes.)
+//! By default every node has the CA private key, as with Go e2d. The secret is HKDF-SHA256 (RFC 5869) over the key's
+//! numbers in canonical form, with no salt and a dedicated `info` label. It is therefore independent of the key's
+//! file format and reveals nothing about the key. (Go e2d hashed the key file's DER and used the result for three
+//! purposes.)
 //!
-//! A cluster whose nodes should not hold the authority's key shares a key file instead. It holds at
-//! least 32 random bytes, in one of three forms, told apart by its characters:
+//! Nodes that should not hold the CA key share a key file instead. It contains at least 32 random bytes, and its
+//! encoding is detected from its characters:
 //!
-//! | characters | form | made by |
+//! | characters | encoding | generate with |
 //! |---|---|---|
-//! | hexadecimal digits only, an even number | hex | `openssl rand -hex 32` |
-//! | others of base64 | base64 | `openssl rand -base64 32` |
-//! | others than printable ASCII and white space | the bytes themselves | `head -c 32 /dev/urandom` |
+//! | an even number of hex digits | hex | `openssl rand -hex 32` |
+//! | other base64 characters | base64 | `openssl rand -base64 32` |
+//! | anything beyond printable ASCII and whitespace | raw | `head -c 32 /dev/urandom` |
 //!
-//! White space around the text, and line ends in it, do not count. A text that is none of these is
-//! refused, and so is one with fewer than [`LEAST_VARIETY`] different bytes: it was typed, not drawn. A
-//! passphrase that happens to be base64 cannot be told from random bytes.
+//! Surrounding whitespace and line breaks in text are ignored. Any other text is rejected, as is a key with fewer
+//! than [`LEAST_VARIETY`] distinct bytes, which was probably typed. A passphrase that is valid base64 cannot be
+//! distinguished from random bytes.
 //!
-//! What is done with the secret (key ids, sealing, a replay window) is the gossip crate's affair.
+//! Key IDs, encryption and replay protection are in the gossip crate.
 
 use crate::base64;
 use crate::durable::{self, ReadError};

@@ -1,7 +1,7 @@
-//! The hosts that a certificate is good for: its subject alternative names.
+//! Subject alternative names (SANs): DNS names and IP addresses.
 //!
-//! A name is checked and brought to one spelling when it enters, so that equal hosts are equal values
-//! and lists of them have no duplicates. Nothing is looked up.
+//! Names are validated and normalized when parsed, so equal hosts compare equal and sets have no duplicates. There
+//! are no DNS lookups.
 
 use serde::{Serialize, Serializer};
 use std::collections::BTreeSet;

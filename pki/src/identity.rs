@@ -1,8 +1,7 @@
-//! What a process shows of itself and whom it trusts: a key, its certificate, and authorities, loaded
-//! from files and checked, ready for TLS.
+//! Loads and validates a TLS identity: a private key, its certificate and the trusted CAs.
 //!
-//! Everything that would make every handshake fail is an error here, with the file's name. Keys of all
-//! types that rustls knows will do, for they need not be ours.
+//! Any problem that would fail every handshake is reported at load time with the file name. All key types that rustls
+//! supports are accepted, since other tools may have generated the key.
 
 use crate::certificate::{Certificate, CertificateError};
 use crate::chain;

@@ -1,8 +1,7 @@
-//! Tells what lies in files and folders: certificates, keys, which belongs to which, and whether a
-//! verifier would take them.
+//! Finds certificates and keys in files and directories, pairs them and verifies the chains.
 //!
-//! Every file gets an answer; what cannot be read or understood is an answer too. Keys are only looked
-//! at to find their certificates, and nothing of them is kept. Nothing is written.
+//! Every file gets a result, including unreadable and unrecognized ones. Keys are read only to match them to
+//! certificates and are not retained. Nothing is written.
 
 mod problems;
 mod render;

@@ -1,10 +1,11 @@
-//! Issues the leaves that are wanted: looks at what is there, plans, and does it.
+//! Reconciles a directory with a list of desired leaf certificates.
 //!
-//! [`observe`] turns a folder into plain data, [`plan`] decides what is missing, wrong or due without
-//! touching anything, and [`apply`] writes one pair. [`run`] does all three under the locks of the folders that it writes to.
-//! The clock is an argument throughout; only keys and serial numbers are random, and they are made
-//! last. A key that replaces another keeps its owner and mode. Files that are no wanted leaf's are never touched, and what cannot be looked at is not
-//! replaced.
+//! [`observe`] reads the directory, [`plan`] decides without I/O which certificates are missing, wrong or due for
+//! renewal, and [`apply`] writes one pair. [`run`] does all three while holding the locks of the directories it
+//! writes to.
+//!
+//! Time is always an argument. Only keys and serial numbers are random, and they are generated last. A replaced key
+//! keeps its owner and mode. Unrelated files are never touched, and unreadable files are never replaced.
 
 mod apply;
 mod observe;

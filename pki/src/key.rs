@@ -1,8 +1,7 @@
-//! Private keys of ours: made, read, written, and signing.
+//! Generates, parses, encodes and signs with private keys.
 //!
-//! They lie in memory of aws-lc, which wipes what it frees, and leave it only as PEM in a buffer that
-//! is wiped. `Debug` shows the type alone. Keys that are only *used* for TLS may be of more types: see
-//! [`crate::Identity`].
+//! Keys live in aws-lc's memory, which is zeroized when freed, and are exported only as PEM in a zeroizing buffer.
+//! `Debug` prints only the key type. [`crate::Identity`] accepts more key types for TLS.
 
 use crate::pem::{self, PemError};
 use aws_lc_rs::encoding::{AsBigEndian, AsDer};

@@ -1,7 +1,7 @@
-//! Kubeconfigs: where a client finds an API server, whom it trusts there, and what it shows of itself.
+//! Renders kubeconfigs: API server address, CA and client credentials.
 //!
-//! They are written as text of a fixed form, since one may hold a private key, whose copies are all to be wiped. Every
-//! value is quoted as JSON does it, which YAML reads.
+//! The output is a fixed template, so that every copy of an embedded private key can be zeroized. Values are quoted
+//! as JSON strings, which are valid YAML.
 
 use crate::base64;
 use camino::Utf8Path;

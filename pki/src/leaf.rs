@@ -1,7 +1,6 @@
-//! The leaves that are wanted: what each certificate of a tree should say.
+//! Specifications of leaf certificates, as plain data.
 //!
-//! A leaf is plain data. Which leaves a program needs is for it to list; the ones of etcd and its
-//! supervisor are here.
+//! Each component lists the certificates it needs. The list for etcd and e2d is here.
 
 use crate::certificate::{Certificate, ExtendedUsage};
 use crate::host::Host;

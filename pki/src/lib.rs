@@ -1,26 +1,26 @@
-//! Authorities and certificates: make, issue, inspect, load.
+//! Creates, issues, inspects and loads CAs and certificates.
 //!
-//! | module | it |
+//! | item | purpose |
 //! |---|---|
-//! | [`Authority`] | makes, loads and saves certificate authorities |
-//! | [`Leaf`], [`leaf::etcd`] | say which certificates a program needs |
-//! | [`cluster`] | lists those of a Kubernetes control plane |
-//! | [`issue`] | observes a folder, plans what is missing, wrong or due, and writes it |
-//! | [`renew`] | issues what is there anew when it is due, without a list |
-//! | [`rotate`] | lets one authority follow another |
-//! | [`inspect`] | tells what lies in files and folders, and whether it is any good |
-//! | [`Identity`], [`tls`], [`Role`] | turn files into mutual TLS that can be reloaded while it runs |
-//! | [`vault`] | keeps the secrets of a cluster, in a folder or elsewhere |
-//! | [`kubeconfig`] | writes what clients of an API server need |
-//! | [`gossip`] | derives the secret that gossip is sealed with |
-//! | [`Throwaway`] | makes certificates for one purpose that nobody can extend |
+//! | [`Authority`] | creates, loads and saves CAs |
+//! | [`Leaf`], [`leaf::etcd`] | specify the certificates that a component needs |
+//! | [`cluster`] | lists the certificates of a Kubernetes control plane |
+//! | [`issue`] | issues certificates that are missing, wrong or due for renewal |
+//! | [`renew`] | renews existing certificates without a specification |
+//! | [`rotate`] | rotates a CA |
+//! | [`inspect`] | finds and verifies certificates and keys on disk |
+//! | [`Identity`], [`tls`], [`Role`] | configure mutual TLS with live reload |
+//! | [`vault`] | stores cluster secrets in a directory or another backend |
+//! | [`kubeconfig`] | renders kubeconfigs |
+//! | [`gossip`] | derives the gossip secret |
+//! | [`Throwaway`] | issues one certificate from a single-use CA |
 //!
-//! Nothing here reads a clock: the time is an argument, and TLS takes a clock. Private keys never
-//! appear in `Debug`, `Display` or an error, and every buffer of ours that held one is wiped when it is dropped. There is one
-//! cryptographic library, aws-lc, and it is never looked up in process-wide state.
+//! The crate never reads a clock: time is an argument, and TLS takes a clock. Private keys never appear in `Debug`,
+//! `Display` or errors, and the crate zeroizes its key buffers on drop. aws-lc is the only cryptographic provider and
+//! is never taken from process-wide state.
 //!
-//! It does not find out which hosts a machine has, does not log, and starts no task: renewal is a
-//! caller that runs [`issue::run`] at its plan's `wake_at` and then [`tls::Live::reload`].
+//! The crate does not discover host addresses, log or spawn tasks. To renew automatically, call [`issue::run`] at the
+//! plan's `wake_at`, then [`tls::Live::reload`].
 
 mod authority;
 mod base64;

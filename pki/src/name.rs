@@ -1,8 +1,7 @@
-//! Distinguished names: who a certificate is about, and who issued it.
+//! Distinguished names of subjects and issuers.
 //!
-//! One type serves for the names that are wanted and the names that are found, so that they can be
-//! compared. It compares text, not encodings; where bytes matter (a certificate must name its issuer
-//! exactly as the issuer names itself), [`crate::Authority`] sees to it.
+//! Desired and parsed names share one type so that they can be compared. Comparison is by text, not encoding.
+//! [`crate::Authority`] ensures that an issuer name matches the CA's subject byte for byte.
 
 use rcgen::string::PrintableString;
 use rcgen::{DistinguishedName, DnType, DnValue};

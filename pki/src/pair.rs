@@ -1,11 +1,9 @@
-//! A key and its certificate, which are two files and must never be taken from two generations.
+//! Replaces a key and its certificate so that readers always get a matching pair.
 //!
-//! No file system replaces two files at once, so the order of the writes carries the promise. The new
-//! key and the new certificate are first written in full beside the old ones, as `NAME.next`; then the
-//! key is renamed into its place, then the certificate. Wherever a crash falls, one complete pair can
-//! be read: the old one before the first rename, and after it the key with the certificate that still
-//! waits as `.next`. [`read`] takes that one, and [`finish`] does the rename that is missing, for which
-//! the authority is not needed.
+//! Two files cannot be replaced atomically, so the write order provides the guarantee. Both are first written in full
+//! as `NAME.next`; then the key is renamed into place, then the certificate. A crash before the first rename leaves
+//! the old pair. A crash after it leaves the new key and the `.next` certificate: [`read`] returns that pair, and
+//! [`finish`] completes the rename without needing the CA.
 
 use crate::durable::{self, Content, Owner, PUBLIC, ReadError};
 use camino::{Utf8Path, Utf8PathBuf};

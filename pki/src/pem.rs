@@ -1,8 +1,7 @@
-//! PEM (RFC 7468): the text in which certificates and keys lie on disk.
+//! Reads and writes PEM (RFC 7468).
 //!
-//! A file may hold text around its sections, which is skipped, as openssl writes it. Nothing that a
-//! file holds is ever repeated in an error. Buffers that may hold a key are wiped, but for the scratch
-//! space of the library that reads the base64.
+//! Text around the blocks, such as openssl writes, is skipped. Errors never include file content. Buffers that may
+//! hold a key are zeroized, except the scratch space of the library that parses PEM.
 
 use crate::base64;
 use rustls_pki_types::pem::{PemObject, SectionKind};

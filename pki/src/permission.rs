@@ -1,8 +1,8 @@
-//! Who may reach a private key, by its file's mode.
+//! Checks the file mode of private keys.
 //!
-//! The rule: a key that everybody on the machine can reach is refused, because it must count as known
-//! to them; a key that a group can reach is used with a warning, because a group is something that an
-//! administrator sets up on purpose (etcd under its own user, for one). Keys are written with 0600.
+//! A world-accessible key is rejected because it must be assumed compromised. A group-accessible key is used with a
+//! warning, because administrators set up groups deliberately, for example to run etcd as its own user. Keys are
+//! written with mode 0600.
 
 use serde::Serialize;
 

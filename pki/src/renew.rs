@@ -1,9 +1,8 @@
-//! Renews what lies in a folder without a list of what should: a certificate tells itself whom it is about and what
-//! for, and who holds its authority's key can say so for another year.
+//! Renews the certificates in a directory for another year, copying each one's subject and usages.
 //!
-//! [`find`] looks for authorities with their keys and for pairs, `NAME.crt` beside `NAME.key`; [`run`] issues those anew
-//! that are due, or that a former authority issued whose successor has taken its place. What none of the authorities
-//! issued is left alone. A key that is replaced keeps its owner and mode, so that its reader notices nothing.
+//! [`find`] locates CAs with their keys, and `NAME.crt`/`NAME.key` pairs. [`run`] reissues those that are due, or
+//! whose CA has been rotated out. Certificates from other CAs are skipped. A replaced key keeps its owner and mode,
+//! so its service can still read it.
 
 use crate::authority::{Authority, AuthorityFiles, LoadError};
 use crate::certificate::Certificate;

@@ -1,8 +1,6 @@
-//! What the bearer of a certificate may do on the admin interface.
+//! Admin API roles, taken from a client certificate's organization: `O=e2d:read` or `O=e2d:operate`.
 //!
-//! The certificate's organization says it: `O=e2d:read`, `O=e2d:operate`. The role counts only when
-//! the certificate was verified; so there are two ways to it, and [`Role::of_peer`] is the one for
-//! servers.
+//! A role is meaningful only if the certificate was verified, so servers must use [`Role::of_peer`].
 
 use crate::certificate::Certificate;
 use crate::name::{Attribute, Name};

@@ -1,13 +1,14 @@
-//! One authority follows another, and at every moment everybody can be verified by everybody.
+//! Rotates a CA in three steps, keeping all certificates trusted throughout.
 //!
-//! | step | what it does | what must be so before the next one |
+//! | step | effect | required before the next step |
 //! |---|---|---|
-//! | [`Step::Trust`] | makes the new authority, and puts its certificate beside the former one's | whoever trusts the authority has that file |
-//! | [`Step::Issue`] | the new one's key takes the place of the former one's | every certificate was issued anew |
-//! | [`Step::Drop`] | takes the former one's certificate out | |
+//! | [`Step::Trust`] | creates the new CA and adds it to the bundle | every verifier has the bundle |
+//! | [`Step::Issue`] | replaces the old CA key with the new one | every certificate is reissued |
+//! | [`Step::Drop`] | removes the old CA from the bundle | |
 //!
-//! The new authority waits in files of its own, `ca-next.crt` and `ca-next.key` beside `ca.crt`. Each step ends with one file replaced, and what was done
-//! is read off the files: a step may be interrupted anywhere and repeated at any time, and one that comes too early is refused.
+//! The new CA is staged as `ca-next.crt` and `ca-next.key` next to `ca.crt`. Each step ends by replacing one file,
+//! and progress is derived from the files. Steps can therefore be interrupted and repeated, and a premature step is
+//! rejected.
 
 use crate::authority::{Authority, AuthorityFiles, Existing, LoadError, SaveError};
 use crate::certificate::{Certificate, CertificateError};

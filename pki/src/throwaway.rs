@@ -1,8 +1,7 @@
-//! An authority for one purpose and one leaf, never written by us as such: for an etcd that must be
-//! reachable by its supervisor alone and cannot listen on a local socket (etcd 3.4).
+//! A single-use, in-memory CA with one leaf, for an etcd that only its supervisor may reach and that cannot listen on
+//! a local socket (etcd 3.4).
 //!
-//! The authority's key is forgotten before anything is returned, so that nobody can ever get a second
-//! certificate that this etcd would accept.
+//! The CA key is discarded before anything is returned, so no second certificate can be issued for that etcd.
 
 use crate::authority::{Authority, AuthorityError};
 use crate::key::KeyType;

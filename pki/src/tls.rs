@@ -1,12 +1,9 @@
-//! TLS for servers and clients whose certificates and authorities change while they run.
+//! Mutual TLS (1.2 or 1.3) with live reload of certificates and CAs.
 //!
-//! Both sides show a certificate and verify the other's (mutual TLS, 1.2 or 1.3). Everything is looked
-//! up in a [`Live`] identity at the moment of a handshake, so that a reload needs no restart and breaks
-//! no connection. Sessions are never resumed: a resumed session is not verified again, and would
-//! outlive the trust in its authority.
+//! Each handshake reads the current [`Live`] identity, so a reload needs no restart and drops no connection. Session
+//! resumption is off: a resumed session is not verified again and could outlive trust in its CA.
 //!
-//! Certificates that were revoked are not known here; leaves live for a year, and authorities can be
-//! replaced.
+//! Revocation is not supported. Leaf certificates last one year, and CAs can be rotated.
 
 use crate::chain;
 use crate::identity::{Identity, IdentityError, IdentityFiles};

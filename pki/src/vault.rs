@@ -1,7 +1,7 @@
-//! Where a cluster's own secrets are kept: the keys of its authorities, and whatever else nobody can make again.
+//! The secret store interface, for CA keys and other secrets that cannot be regenerated.
 //!
-//! A vault keeps small values under names such as `pki/ca.key`. What is in it is never replaced by [`Vault::create`], so that
-//! any number of machines may fill one at once and all end with the same secrets. [`Vault::replace`] is for people.
+//! It holds small values under names such as `pki/ca.key`. [`Vault::create`] never overwrites, so machines that
+//! populate a store concurrently end up with the same secrets. [`Vault::replace`] is for operator commands.
 
 use crate::durable::{self, PUBLIC, ReadError, SECRET};
 use camino::Utf8PathBuf;

@@ -1,4 +1,4 @@
-//! Finds the server and the credentials, as AWS's own tools do.
+//! Resolves the endpoint and credentials the same way as the AWS tools.
 
 use crate::Login;
 use aws_config::SdkConfig;

@@ -1,7 +1,7 @@
-//! What e2d asks of AWS, and of whatever speaks its protocols.
+//! S3 and KMS backends, for AWS and compatible servers.
 //!
-//! AWS's own crates are half of all that is compiled, so they live here and nowhere below. Nothing here decides anything:
-//! [`S3Store`] keeps the promises of [`e2d_backup::store`] on a bucket, and [`KmsKey`] is a master key of archives.
+//! [`S3Store`] implements [`e2d_backup::store`] on a bucket, and [`KmsKey`] is a backup master key. The crate holds
+//! no policy. It is separate because the AWS SDK is half of the build, and lower crates should not depend on it.
 
 mod connect;
 mod kms;

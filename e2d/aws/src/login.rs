@@ -1,4 +1,4 @@
-//! What a configuration says about AWS.
+//! AWS connection and credential settings.
 
 use secrecy::{ExposeSecret as _, SecretString};
 

@@ -1,8 +1,8 @@
-//! A store in an S3 bucket, or in one of any server that speaks S3's protocol.
+//! A backup store on S3 or an S3-compatible server.
 //!
-//! What S3 promises is what [`e2d_backup::store`] asks for: reads and lists show every write that was confirmed, and
-//! `If-None-Match` and `If-Match` decide a race ([conditional writes]). Not every server keeps the second half, and one that
-//! does not would let two clusters be made of one: so the first write of a process tries it out, see [`conditions`].
+//! S3 provides what [`e2d_backup::store`] requires: read-after-write consistency, and [conditional writes] with
+//! `If-None-Match` and `If-Match`. A server that ignores the conditions would allow split brain, so each process
+//! tests them on its first write; see [`conditions`].
 //!
 //! Idempotent requests are retried here; conditional writes are left to the callers. A bucket that does not exist is
 //! an error and never an empty store (S2).

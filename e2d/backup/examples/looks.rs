@@ -1,7 +1,7 @@
-//! How much a look at a folder of archives costs, as the daemon looks and as one that has seen nothing yet.
+//! Measures the cost of polling a directory of snapshots, with the daemon's cache and without it.
 //!
-//! `cargo run --release -p e2d-backup --example looks -- FOLDER ARCHIVES SECONDS` fills an empty folder and looks at
-//! it for so long each way. For the system calls of one look, run it under `strace -fc`.
+//! `cargo run --release -p e2d-backup --example looks -- DIR SNAPSHOTS SECONDS` fills an empty directory and polls it
+//! for that long in each mode. Run it under `strace -fc` to count system calls.
 
 use camino::Utf8Path;
 use e2d_backup::archive::{ArchiveName, Check, Compression, Extent, FORMAT, Found, Manifest, Outcome as Verdict, Part};

@@ -1,15 +1,14 @@
-//! Measures an archive's way to a folder and back: wall, CPU and peak memory.
+//! Measures wall time, CPU time and peak memory of writing a snapshot to a directory and reading it back.
 //!
 //! ```sh
-//! cargo run --release -p e2d-backup --example throughput -- write   FOLDER SNAPSHOT
-//! cargo run --release -p e2d-backup --example throughput -- check   FOLDER
-//! cargo run --release -p e2d-backup --example throughput -- fetch   FOLDER FILE
-//! cargo run --release -p e2d-backup --example throughput -- stream  FOLDER MIB
+//! cargo run --release -p e2d-backup --example throughput -- write   DIR SNAPSHOT
+//! cargo run --release -p e2d-backup --example throughput -- check   DIR
+//! cargo run --release -p e2d-backup --example throughput -- fetch   DIR FILE
+//! cargo run --release -p e2d-backup --example throughput -- stream  DIR MIB
 //! ```
 //!
-//! `write` takes a snapshot file, `stream` makes up a stream of so many MiB while it is read; both make
-//! one archive, which `check` and `fetch` take from there. One step is one process, so that the peak of
-//! memory is its own.
+//! `write` stores a snapshot file, and `stream` generates a snapshot of the given size on the fly. `check` and
+//! `fetch` read the result. Each step is a separate process, so it has its own peak memory.
 
 use camino::Utf8Path;
 use e2d_backup::archive::{self, Compression, SnapshotForm, Statement};

@@ -1,16 +1,15 @@
-//! Archives: full backups of one member, as they lie in a store.
+//! Snapshots (full backups of one member) in a backup store. Storage paths and the API call them archives.
 //!
-//! The format and its reasons are in `docs/adr/0006-archive-format.md`. In short: a data object, then a
-//! manifest that is written last and never changes, then the record of the last read-back. An archive
-//! without a manifest does not exist; one without a record that says *sound* does not count (S15).
+//! See `docs/adr/0006-archive-format.md` for the format. The data object is written first, then an immutable
+//! manifest, then the latest verification result. A snapshot exists only with a manifest, and counts only once
+//! verified as `sound` (S15).
 //!
-//! * [`write()`] takes etcd's snapshot stream to the store, [`encode`] is its pure part.
-//! * [`fetch`] brings an archive back as a file, [`decode`] is its pure part.
-//! * [`check`] reads one back, opens it as a database and records what it found; [`record_drill`] adds
-//!   what came of restoring it.
+//! * [`write()`] uploads etcd's snapshot stream, using [`encode`].
+//! * [`fetch`] downloads a snapshot to a file, using [`decode`].
+//! * [`check`] reads a snapshot back, opens it as a database and saves the result.
+//! * [`record_drill`] adds the result of a restore drill.
 //!
-//! Nothing here decides when to take, restore or delete an archive; which one to restore is in
-//! [`crate::choice`].
+//! Callers decide when to take, restore or delete a snapshot. [`crate::choice`] selects the one to restore.
 
 mod check;
 mod decode;

@@ -1,13 +1,12 @@
-//! Reads a bbolt file, the format of etcd's database and of its snapshots, and adds to one.
+//! Reads and appends to bbolt files, the format of etcd databases and snapshots.
 //!
-//! It reads page by page from anything that can seek, in bounded memory, and trusts nothing: each page is
-//! checked to lie in the file, to bear its own number, to hold its elements, to be reached once and to
-//! keep the order of keys. A hostile file gives an error; it cannot make the reader loop, recurse deeply
-//! or allocate more than [`MAX_DEPTH`] pages of 1 MiB and one bit for each page of the file.
+//! The reader takes any seekable input and treats it as untrusted. It checks each page's bounds, ID, elements and key
+//! order, and that the page is referenced only once. A malicious file produces an error: it cannot cause a loop, deep
+//! recursion, or allocation beyond [`MAX_DEPTH`] pages of 1 MiB plus one bit per page.
 //!
-//! It writes only what [`Extension`] says, does not follow the list of free pages (etcd stores none) and knows
-//! nothing of etcd; that is [`crate::database`]. Format: bbolt `internal/common/{meta,page,bucket,inode}.go`; see
-//! also bbolt's own `tx_check.go` for what makes a file consistent.
+//! Writes are limited to [`Extension`]. The freelist is ignored because etcd does not store one. etcd's schema is in
+//! [`crate::database`]. Sources: bbolt `internal/common/{meta,page,bucket,inode}.go` for the format and `tx_check.go`
+//! for the consistency rules.
 
 mod cursor;
 mod extend;

@@ -1,10 +1,8 @@
-//! What a store holds: archives, what is left of archives, and what other programs put there.
+//! The inventory of a backup store: snapshots, partial snapshots and objects written by other tools.
 //!
-//! Nothing is ever missing from a catalogue without being said (S2). A store that does not answer, and a list
-//! that cannot be had, are errors. One object that cannot be read while the store lets us in otherwise, such as
-//! a file of somebody else's, is no reason to see nothing at all: its archive is in the catalogue, as one that
-//! nobody can read or that counts as not verified, with the reason. What can be read and is bad is in it too,
-//! as such: damaged, unreadable by this version, or incomplete.
+//! Nothing is omitted silently (S2). An unreachable store or a failed listing is an error. A single unreadable
+//! object, such as another user's file, does not fail the listing: its snapshot appears as unreadable or unverified,
+//! with the reason. Corrupt, unsupported and incomplete snapshots are listed as such.
 
 mod deltas;
 mod list;

@@ -1,10 +1,10 @@
-//! Which archive to restore, and why not the others.
+//! Selects the snapshot to restore, as a pure function of the catalogue.
 //!
-//! A pure function of the catalogue. It chooses for the one node that claims a restore; all others
-//! restore what the claim names by digest (S7), which [`Contents::find`] looks up.
+//! Only the node that claims a restore selects. The others use [`Contents::find`] to look up the digest in the claim
+//! (S7).
 //!
-//! It never chooses in silence: whatever would have been newer and was passed over is named with the
-//! reason, so that the caller can check it first, ask a person, or go on, as its policy says (S15).
+//! Every newer snapshot that was skipped is returned with the reason, so the caller's policy can verify it first,
+//! wait for an operator or continue (S15).
 
 use crate::archive::ArchiveName;
 use crate::catalogue::{Contents, Listed};

@@ -1,10 +1,9 @@
-//! What every store must do, as functions to run against one.
+//! Conformance tests for implementations of [`crate::store`], in this crate and others.
 //!
-//! This is the definition of the port [`crate::store`] in executable form, for the tests of its
-//! implementations, here and in other crates. Each property takes handles onto **one empty store**, made
-//! as two machines would make them, and says what was broken. [`check`] runs all of them.
+//! Each property takes independent handles to **one empty store**, as two machines would have, and reports any
+//! violation. [`check`] runs them all.
 //!
-//! The suite cannot show what a crash leaves behind; each implementation shows that by its own tests.
+//! Crash safety is not covered; each implementation tests that itself.
 
 mod large;
 mod listing;

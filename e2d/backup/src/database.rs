@@ -1,12 +1,11 @@
-//! What a bolt file means to etcd: revisions, keys, leases, members, and where raft stood.
+//! Reads etcd's schema from a bbolt file: revisions, keys, leases, members and raft position.
 //!
-//! It reads a database that no server has open: a snapshot, an archive's plain bytes, or the
-//! `member/snap/db` of a stopped member. [`Database::facts`] is what "opens as an etcd database" means in
-//! S15: it reads every page and every record once and fails on the first that is wrong.
-//! [`Database::latest`] gives the keys as a client would have read them at one revision.
+//! No server may have the file open: it is a snapshot, a decoded backup or a stopped member's `member/snap/db`.
+//! [`Database::facts`] reads every page and record once and fails on the first invalid one, which is the check that
+//! S15 requires. [`Database::latest`] returns the keys as a client would see them at a revision.
 //!
-//! It knows nothing of the write-ahead log, in which a stopped member may have up to 10,000 further
-//! entries. Formats: etcd `server/storage/schema`, `server/storage/mvcc/{revision,kvstore}.go`.
+//! The WAL is not read; a stopped member may have up to 10,000 more entries there. Sources: etcd
+//! `server/storage/schema`, `server/storage/mvcc/{revision,kvstore}.go`.
 
 mod facts;
 mod latest;

@@ -1,9 +1,9 @@
-//! Encrypts a stream in frames, so that nothing can be changed, left out, moved or added unseen.
+//! Authenticated stream encryption that detects modified, dropped, reordered and added frames.
 //!
-//! This is STREAM ([Hoang, Reyhanitabar, Rogaway, Vizár 2015]) over AES-256-GCM, the construction that age uses with another
-//! cipher. A frame is 64 KiB of plain bytes, the last one has what is left, and each is followed by its tag of 16 bytes. Its
-//! nonce is its number, from 0, in 11 bytes, then a byte that is 1 for the last frame alone: a stream that was cut has no last
-//! frame. The key is used for one object and never again, so that no nonce repeats and no frame fits another object.
+//! This is STREAM ([Hoang, Reyhanitabar, Rogaway, Vizár 2015]) over AES-256-GCM; age uses the same construction with
+//! another cipher. Each frame holds 64 KiB of plaintext (the last holds the remainder) and a 16-byte tag. The nonce
+//! is an 11-byte frame counter from 0, plus a byte that is 1 only for the last frame, which exposes truncation. Each
+//! key encrypts one object, so nonces never repeat and frames cannot move between objects.
 //!
 //! [Hoang, Reyhanitabar, Rogaway, Vizár 2015]: https://eprint.iacr.org/2015/189
 

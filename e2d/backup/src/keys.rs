@@ -1,9 +1,8 @@
-//! The keys of encrypted backups.
+//! Envelope encryption keys for backups.
 //!
-//! Each archive has a data key of its own, 32 random bytes, and so has each writer of segments. It lies in the store, wrapped by a master key that the store
-//! never sees: a file of random bytes, a passphrase, or whatever implements [`MasterKey`]. A new master key takes a new wrapping
-//! of each data key, and no archive is written again. The manifest commits to the data key, so that no other one is ever taken
-//! for it.
+//! Each snapshot and each delta writer has its own random 32-byte data key. It is stored wrapped by a master key that
+//! the store never sees: a key file, a passphrase or another [`MasterKey`]. Rotating the master key rewraps the data
+//! keys without rewriting snapshots. The manifest commits to the data key, which prevents substitution.
 
 mod file;
 mod passphrase;

@@ -1,4 +1,4 @@
-//! Archives, their catalogue, and the stores that hold them.
+//! Snapshots, deltas, the backup catalogue and backup stores.
 
 pub mod archive;
 pub mod bolt;

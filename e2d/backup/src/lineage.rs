@@ -1,8 +1,7 @@
-//! The lineage object in the store, as bytes.
+//! Reads and conditionally writes the lineage object as bytes. `e2d_core` defines its content.
 //!
-//! What it says is `e2d_core`'s; here it is only read, and written under a condition. After
-//! [`StoreError::Conflict`] or [`StoreError::Ambiguous`] the caller reads it again and looks for its own
-//! nonce; nothing is repeated here, because only the caller knows what a write meant.
+//! Writes are not retried, because only the caller knows their intent. After [`StoreError::Conflict`] or
+//! [`StoreError::Ambiguous`], the caller rereads the object and checks for its own nonce.
 
 use crate::store::{Condition, Key, Object, Store, StoreError, Version};
 

@@ -1,12 +1,12 @@
-//! Backups of other programs: of the e2d before this one, and of `etcdctl snapshot save`.
+//! Imports backups made by Go e2d or `etcdctl snapshot save`.
 //!
-//! A backup is a bolt file, alone or followed by its SHA-256; it may be encrypted ([`OldKey`]), and all that may lie in gzip. Which
-//! of these it is, its own bytes tell. They come from outside: they go through a file without a name, in bounded memory, no
-//! size that they claim is believed, and nothing of them is used before all that can be checked was.
+//! A backup is a bbolt file with an optional SHA-256 trailer, optionally encrypted ([`OldKey`]) and then optionally
+//! gzipped. The format is detected from the content. Input is untrusted: it goes through an unnamed file in bounded
+//! memory, declared sizes are not relied on, and nothing is used until all checks pass.
 //!
-//! [`OldShelf`] finds the one that the program before would restore, [`read`] unpacks one, and [`OldBackup::archive`] makes an archive
-//! of it: of epoch 0, which no cluster has ever been in, and of a lineage of its own, which the cluster that begins with it takes over.
-//! The way back is [`OldShelf::put`].
+//! [`OldShelf`] finds the backup that Go e2d would restore, [`read`] extracts it, and [`OldBackup::archive`] stores
+//! it as a snapshot. That snapshot has epoch 0, which no cluster uses, and a new lineage, which the restored cluster
+//! adopts. [`OldShelf::put`] exports in the other direction.
 
 mod sealed;
 mod shelf;

@@ -1,8 +1,7 @@
-//! Bytes between asynchronous code and a blocking thread, in both directions.
+//! Byte pipes in both directions between async stores and blocking compression or file I/O.
 //!
-//! Compression and files block, stores are asynchronous. What these pipes add to a channel is that **an
-//! end is something that was said**: a side that is dropped, because it failed or was cancelled, is an
-//! error for the other one, never an end of file. A torn stream therefore never looks whole.
+//! Unlike with a plain channel, **EOF is explicit**. If one side is dropped after a failure or cancellation, the
+//! other gets an error, so a truncated stream never looks complete.
 //!
 //! A pipe holds at most `DEPTH` + 2 chunks of `CHUNK_BYTES`: 1.5 MiB.
 

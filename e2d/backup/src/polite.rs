@@ -1,6 +1,6 @@
-//! Work that gives way.
+//! Runs background work at low CPU priority.
 //!
-//! What compresses and reads gigabytes beside an etcd takes the processor that is left over, or whoever writes to that etcd would wait.
+//! Compressing or scanning gigabytes on an etcd host would otherwise increase etcd's write latency.
 
 /// How much it gives way, as for `nice`: 0 not at all, 19 most.
 const NICE: i32 = 10;

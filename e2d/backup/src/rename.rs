@@ -1,4 +1,4 @@
-//! Giving a file a name that nothing has.
+//! Renames a file without overwriting the target.
 
 use rustix::fs::{AtFlags, RenameFlags};
 use rustix::io::Errno;

@@ -1,7 +1,8 @@
-//! Finds and deletes backups that may go, by the rules of [`e2d_core::retention`].
+//! Finds and deletes expired backups, by the rules of [`e2d_core::retention`].
 //!
-//! Only what is this lineage's for certain is touched: its archives by their manifests, its recorded changes by the ids of its etcd clusters. An archive
-//! loses its manifest last: what a crash leaves of it is listed as damaged, and goes the next time.
+//! Only backups proven to belong to this lineage are touched: snapshots by their manifest, deltas by their etcd
+//! cluster ID. The manifest is deleted last, so a snapshot left by an interrupted prune is listed as corrupt and
+//! deleted on the next run.
 
 mod pruner;
 mod scan;

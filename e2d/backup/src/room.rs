@@ -1,6 +1,6 @@
-//! How much room is left to others.
+//! The disk space that backups must leave free.
 //!
-//! Backups lie, or are unpacked, on etcd's own disk in places, and an etcd without room stops. So what fills a disk leaves a reserve free.
+//! Backups may be stored or extracted on etcd's disk, and etcd stops when that disk is full.
 
 use rustix::io::Errno;
 use std::fs::File;

@@ -1,7 +1,9 @@
-//! The cluster's own secrets, beside its backups: a restored database holds Kubernetes' Secrets, which nobody can read without their key.
+//! Backs up cluster secrets to the backup store. Kubernetes Secrets in a restored database are unreadable without
+//! their key.
 //!
-//! All of them are in one object, `secrets/<seconds>-<nonce>.enc`, with its data key beside it. There is none in clear, whatever is said of
-//! archives. Nothing here deletes them, and no rule of retention is about them.
+//! All secrets go in one object, `secrets/<seconds>-<nonce>.enc`, next to its data key. It is always encrypted,
+//! regardless of the snapshot settings. This module never deletes these objects, and retention does not apply to
+//! them.
 
 use crate::frames::{Opener, Sealer};
 use crate::keys::{DataKey, KeyError, KeyPlace, Keys};

@@ -1,13 +1,13 @@
-//! Segments: what changed in a keyspace after an archive was taken, as it lies in a store.
+//! Deltas (incremental backups) in a backup store. Storage paths and the API call them segments.
 //!
-//! A segment holds the changes of a few revisions, just as etcd's database records them. Behind an archive they lead on without a gap,
-//! up to the last revision before everything was lost, and to each one on the way. The format and its reasons are in
-//! `docs/adr/0011-segments.md`. In short: all that decides whether segments lead somewhere is in their names; segments of one etcd cluster lie
-//! in a folder of its own, so that no other cluster's ever come between; and each says by a digest which history it goes on with.
+//! A delta holds a few revisions in etcd's database record format. Deltas form a gapless chain after a snapshot,
+//! which allows a point-in-time restore to any revision up to the last one recorded. See `docs/adr/0011-segments.md`
+//! for the format. Names alone determine how far a chain reaches. Each etcd cluster has its own prefix, so chains
+//! never mix, and each delta identifies the history it continues by a digest.
 //!
-//! * [`Writer`] writes them, [`read`] reads one.
-//! * [`Chain`] tells how far they lead.
-//! * [`replay()`] adds them to the database of an archive.
+//! * [`Writer`] writes deltas and [`read`] reads one.
+//! * [`Chain`] computes how far they reach.
+//! * [`replay()`] applies them to a snapshot's database.
 
 mod chain;
 mod content;

@@ -1,20 +1,17 @@
-//! The store port: named objects in a folder, a bucket or memory.
+//! The backup store interface: named objects in a directory, a bucket or memory.
 //!
-//! A store promises four things, and the suite in [`crate::contract`] checks them on every
-//! implementation:
+//! [`crate::contract`] checks four guarantees on every implementation:
 //!
-//! * **Empty is not unknown** (S2). `None`, or a page without entries, means that the store was reached
-//!   and holds nothing of that name. Whatever kept the store from looking is a [`StoreError`].
-//! * **No write without a condition.** An object is created only where there is none, or replaces
-//!   exactly the version that the writer has read. Of any number of writers with the same condition, in
-//!   any number of processes, one wins.
-//! * **All or nothing.** An object is either absent or whole, whatever fails and whoever dies while it
-//!   is written.
-//! * **Fresh.** Reads and lists show every write that was confirmed before they began.
+//! * **Errors never look empty** (S2). `None` or an empty page means that the store was reached and has no such
+//!   object. Any failure is a [`StoreError`].
+//! * **Every write is conditional.** It creates a missing object or replaces exactly the version that the writer
+//!   read. Among writers with the same condition, in any number of processes, one wins.
+//! * **Writes are atomic.** An object is absent or complete, despite failures and crashes.
+//! * **Read-after-write consistency.** Reads and listings include every write acknowledged before they began.
 //!
-//! The port says nothing of what objects mean; that is [`crate::archive`] and [`crate::lineage`]. It
-//! promises no timeouts and no retries: the caller knows how long it can wait. A future that is dropped may
-//! still have its effect, so a dropped write counts as [`StoreError::Ambiguous`].
+//! [`crate::archive`] and [`crate::lineage`] define what the objects mean. The interface guarantees no timeouts or
+//! retries, since the caller knows how long it can wait. A dropped future may still take effect, so treat a cancelled
+//! write as [`StoreError::Ambiguous`].
 
 mod again;
 mod each;

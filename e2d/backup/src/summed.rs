@@ -1,4 +1,4 @@
-//! Counts and digests bytes on their way.
+//! Counts and hashes the bytes of a stream.
 
 use crate::archive::Extent;
 use aws_lc_rs::digest::{Context, SHA256};

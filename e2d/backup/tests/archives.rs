@@ -1,4 +1,4 @@
-//! Archives in a store: written, brought back, checked, listed; and everything that can go wrong.
+//! Tests writing, fetching, verifying and listing snapshots, including failures.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

@@ -1,4 +1,4 @@
-//! What a store's catalogue shows when something in it cannot be read, and what looking again costs.
+//! Tests the catalogue with unreadable objects, and the request cost of polling.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

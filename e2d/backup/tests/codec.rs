@@ -1,4 +1,4 @@
-//! The codec as a pure function: what goes in comes out, and nothing else does.
+//! Tests that the snapshot codec round-trips and rejects invalid input.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

@@ -1,4 +1,4 @@
-//! A byte that changed, wherever it is in the store: what was there is restored, or it is said what is wrong. Never anything else (S15).
+//! Tests that a corrupt byte anywhere in the store yields either a correct restore or an error (S15).
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

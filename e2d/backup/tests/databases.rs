@@ -1,4 +1,4 @@
-//! Real databases of etcd, read and compared with what etcd itself answered; and the same, damaged.
+//! Compares parsed etcd databases with etcd's own responses, and tests corrupted copies.
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
 

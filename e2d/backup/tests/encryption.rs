@@ -1,4 +1,4 @@
-//! Encrypted archives: who has the key reads them, nobody changes them unseen, and who encrypts takes no others.
+//! Tests snapshot encryption: key access, tamper detection and rejection of unencrypted snapshots.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

@@ -1,6 +1,6 @@
-//! One folder, several processes: who wins a race, and what a killed writer leaves behind.
+//! Tests a directory store across processes: write races and killed writers.
 //!
-//! The racers are this test binary itself: the first test acts as one when its environment names a directory.
+//! The child processes are this test binary: the first test acts as a writer when its environment names a directory.
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test that cannot go on has failed")]
 

@@ -1,4 +1,4 @@
-//! Segments behind a real database: whatever portions they come in, the same changes, or an error that says what is wrong.
+//! Tests that deltas replay identically onto a real database however they are split, or fail with a specific error.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 

@@ -1,14 +1,12 @@
-//! The etcd process: started, found again, watched, stopped, and asked what it died of.
+//! Starts, adopts, monitors and stops the etcd process, and reports why it exited.
 //!
-//! An etcd that is started here does not depend on who started it: it runs in its own process group, writes to a file
-//! and not into a pipe, and no handle kills it when dropped. A record on the disk, durable before the process exists
-//! and completed when it does, lets the next e2d find it and prove that it is ours ([`find`]); a process is watched
-//! and signalled by its pidfd, so that a number that went to somebody else is never hit. The same code serves an etcd
-//! that is our child, one that an e2d before us started, and one that became our child again by an `exec` of
-//! ourselves.
+//! etcd outlives e2d: it has its own process group, logs to a file instead of a pipe, and is not killed when a handle
+//! is dropped. A state file, made durable before the spawn and completed after it, lets the next e2d find and
+//! identify the process ([`find`]). Monitoring and signals use a pidfd, which is safe against PID reuse. The same
+//! code handles a direct child, an etcd started by an earlier e2d, and a child inherited across `exec`.
 //!
-//! What it does not do: decide to start or stop, or start a server on a directory that somebody else uses. A second
-//! etcd on the same directory would not fail but wait for ever on the database's lock, so [`spawn`] looks first.
+//! The caller decides when to start and stop. [`spawn`] refuses a data directory that is in use, because a second
+//! etcd would block forever on the database lock.
 
 mod exit;
 mod flags;

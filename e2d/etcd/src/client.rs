@@ -1,8 +1,8 @@
-//! The calls that a supervisor makes to an etcd member, each with a deadline and an error that can be acted on.
+//! The supervisor's etcd client. Every call has a timeout and a classified error.
 //!
-//! Nothing is retried: who asked decides, knowing from [`CallError::effect`] whether the change may have been made.
-//! A call answers for the member it was made to, except where linearizable is said. Of the keyspace only the restore's
-//! marker and the volatile prefix are ever written (promise S8).
+//! Calls are not retried; [`CallError::effect`] tells the caller whether a change may have been applied. Responses
+//! reflect the contacted member unless documented as linearizable. The client writes only the restore marker and the
+//! volatile prefix (S8).
 
 mod changes;
 mod channel;

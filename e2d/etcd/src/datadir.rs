@@ -1,9 +1,8 @@
-//! A data directory, inspected without starting etcd.
+//! Inspects a data directory without starting etcd.
 //!
-//! [`inspect`] reads and changes nothing, and never panics on hostile bytes. It tells whose data it is and how far it
-//! goes (from the write-ahead log), not what the database holds: a damaged database is etcd's own to find, and shows
-//! in its last words. Moving data aside is in [`quarantine`]. All calls block; inspecting reads the whole log, as etcd
-//! itself does at each start.
+//! [`inspect`] is read-only and never panics on malformed data. It reads the member's identity and raft position from
+//! the WAL. It does not check the database; etcd detects and logs database corruption itself. See [`quarantine`] for
+//! moving data out of the way. All calls block, and inspection reads the whole WAL, as etcd does on startup.
 
 pub mod disk;
 pub mod quarantine;

@@ -1,9 +1,9 @@
-//! From what an etcd should be to the flags that make it so.
+//! Builds etcd's command line.
 //!
-//! [`Launch`] says what is wanted in words that hold for every version; [`Launch::args`] is a pure function from it
-//! and a version to the argument list. It promises that etcd never gets an unknown flag (which ends it with exit code
-//! 2), and that nothing which a promise rests on (pre-vote, strict reconfiguration, corruption checks, the sockets,
-//! the log) can be switched off by an extra argument. Whether the data directory fits what is asked is not its matter.
+//! [`Launch`] is a version-independent configuration, and [`Launch::args`] is a pure function that turns it into one
+//! version's arguments. It never emits an unknown flag, on which etcd exits with code 2. Extra arguments cannot
+//! disable the settings that e2d's guarantees need: pre-vote, strict reconfiguration, corruption checks, the sockets
+//! and the log. The data directory is not checked here.
 //!
 //! Sources: etcd's `server/embed/config.go` (3.5 to 3.7) and `etcdmain/help.go` (3.4).
 

@@ -1,9 +1,8 @@
-//! One etcd server, as a supervisor sees it: its programs, its flags, its process, its data directory, its answers.
+//! Manages one etcd server: its binaries, flags, process, data directory and client. Linux only.
 //!
-//! This crate observes and carries out. It promises that nothing it starts is tied to the life of the process that
-//! started it, that a data directory is never found half changed, and that every failure says what it did to state.
-//! It decides nothing: whether to start, stop, remove, restore or set aside is the caller's, and so is the evidence
-//! for it. Everything here needs Linux.
+//! The server outlives the process that started it, a data directory is never left half changed, and every error
+//! states its effect on state. The crate holds no policy: the caller decides, and gathers the evidence for, whether
+//! to start, stop, remove, restore or quarantine.
 
 pub mod child;
 pub mod client;

@@ -1,12 +1,11 @@
-//! One look at the local etcd, as plain data.
+//! Polls the local etcd and returns plain data.
 //!
-//! [`Observer::look`] is meant for every 200 to 500 ms: it asks for the status, which costs etcd next to nothing, and
-//! for more only when told to. It never fails; what did not answer is absent, and says why.
+//! [`Observer::look`] is meant to run every 200 to 500 ms. It requests the status, which is cheap, and more only on
+//! demand. It never fails: missing results carry the reason.
 //!
-//! [`Hearing`] is the second witness of promise S12: whether etcd hears a member. Only a leader can tell, by the bytes
-//! that it receives. What looks more direct does not serve: from 3.5 on, etcd's `active_peers` and its own notion of
-//! a connected member stay true for a peer that is frozen or whose packets vanish, for as long as the connection is
-//! not torn down, because its read time-out never takes effect.
+//! [`Hearing`] is the second failure detector that S12 requires: whether the leader receives bytes from a member.
+//! etcd's `active_peers` and connection state cannot be used. Since 3.5 its read timeout never fires, so a frozen or
+//! blackholed peer stays active until the connection closes.
 
 use crate::child::{Child, Exit};
 use crate::client::{CallError, Client, Member, Reading, Status};

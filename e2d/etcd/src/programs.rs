@@ -1,11 +1,11 @@
-//! Where the programs are, and which versions they have.
+//! Locates the etcd binaries and checks their versions.
 //!
-//! `etcd` is needed to run; `etcdutl` of 3.5.10 or newer (and, for a 3.4 server, its own `etcdctl`) is needed only to
-//! restore, so its absence is a fact to tell at the start and an error only when a restore is asked for. Programs are
-//! asked for their version with a deadline and an empty environment.
+//! `etcd` is always required. Only restores need `etcdutl` 3.5.10 or newer (and `etcdctl` 3.4 for a 3.4 server), so a
+//! missing tool is reported at startup but fails only a restore. Version checks run with a timeout and an empty
+//! environment.
 //!
-//! Packages are upgraded while e2d runs: [`Installed`] asks a program again whose file has changed. One that could not
-//! be asked in time may answer the next time, and [`FindError::may_pass`] says so.
+//! Packages can be upgraded while e2d runs, so [`Installed`] rechecks a binary whose file has changed.
+//! [`FindError::may_pass`] identifies transient errors such as timeouts.
 
 mod arguments;
 mod installed;

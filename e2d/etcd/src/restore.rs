@@ -1,14 +1,13 @@
-//! A member's data directory, made from a backup.
+//! Restores a member's data directory from a backup.
 //!
-//! etcd's own tools write it, with the revision raised and everything before marked as compacted (promise S9), into a
-//! scratch folder on the data directory's file system. Only when the result says that it is the member and the cluster
-//! that were asked for, and is on the disk, does it get its place, by a rename. A restore that fails changes nothing
-//! but the scratch folder; one that is cancelled either changes nothing else or is completed.
+//! etcd's tools write to a scratch directory on the same file system, bumping the revision and marking earlier ones
+//! as compacted (S9). The result is checked for the expected member and cluster IDs, fsynced, and renamed into place.
+//! A failed restore changes only the scratch directory. A cancelled one does the same, or completes.
 //!
-//! For a 3.4 server `etcdutl` raises the revision and 3.4's own `etcdctl` then writes the directory from that
-//! database; the zombies that this tool plants elsewhere do not arise, because `etcdutl` has replaced the members before.
+//! For a 3.4 server, `etcdutl` bumps the revision and `etcdctl` 3.4 then writes the directory. That tool normally
+//! leaves stale members in the database, but `etcdutl` has already replaced them.
 //!
-//! Which backup, and whether all members use the same one, is the caller's matter; so is the revision in it.
+//! The caller chooses the backup and its revision, and ensures that all members use the same one.
 
 use crate::child;
 use crate::datadir::quarantine::{self, QuarantineError};

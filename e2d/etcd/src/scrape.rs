@@ -1,6 +1,6 @@
-//! Health and metrics of the local etcd, by the socket that answers from etcd's first moment, quorum or not.
+//! Reads the local etcd's health and metrics from a socket that responds from startup, even without quorum.
 //!
-//! Of the metrics e2d itself keeps only those that a decision or a gauge of it rests on.
+//! Only the metrics that e2d's decisions and gauges use are kept.
 
 use crate::socket;
 use camino::Utf8Path;

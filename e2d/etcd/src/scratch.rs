@@ -1,9 +1,9 @@
-//! A server on data that nobody will miss: reached by e2d alone, on sockets of its own, and gone when nobody needs it.
+//! Runs a temporary etcd on disposable data, reachable only by e2d through private sockets.
 //!
-//! A drill restores a backup into it, to see that it serves what the cluster serves. And what a disk of a cluster that has ended
-//! holds, committed or not, is read through one that was started on a copy.
+//! Restore drills use it to compare a backup with the live cluster. It also reads a copy of a stopped cluster's disk,
+//! including uncommitted entries.
 //!
-//! It depends on us as a tool does: it ends with this process and when its handle is dropped.
+//! It exits when e2d exits or its handle is dropped.
 
 use crate::client::{CallError, Client, Place, Reading};
 use crate::durable;

@@ -1,13 +1,12 @@
-//! The two sockets on which the local etcd answers e2d, and e2d alone.
+//! The two private Unix sockets of the local etcd: one for clients, one for health and metrics.
 //!
-//! etcd is started inside `<data-dir>/e2d/`, a folder that only its owner may enter, and listens there on a Unix
-//! socket for clients and on another for health and metrics. The names are relative and look like `host:port`,
-//! because that form is understood by every version: etcd 3.4 refuses a URL with a path, but makes of `unix://a:0` a
-//! socket named `a:0` in its working directory. Being relative, etcd never meets the 107 bytes that a socket's path
-//! may have; [`connect`] goes round them as well.
+//! etcd runs in `<data-dir>/e2d/`, which only its owner can enter. Socket names are relative and look like
+//! `host:port`, the form that all versions accept: etcd 3.4 rejects a URL with a path, but turns `unix://a:0` into
+//! the socket `a:0` in its working directory. Relative names also avoid the 107-byte path limit, which [`connect`]
+//! works around too.
 //!
-//! So no certificate stands between e2d and its own etcd, none can expire there, and before the client port is
-//! opened nobody else can reach the server.
+//! e2d therefore needs no certificate, which could expire, to reach its etcd, and no other client can connect until
+//! the client port opens.
 
 use camino::Utf8Path;
 use rustix::fs::{Mode, OFlags};

@@ -1,7 +1,7 @@
-//! Programs that do one thing for us and have no business without us, unlike etcd itself.
+//! Runs helper tools that, unlike etcd, must exit with e2d.
 //!
-//! A service manager that ends e2d alone, for etcd's sake, would leave them running: a restore would go on writing a
-//! copy of the database where the next e2d clears up.
+//! The service manager stops only e2d so that etcd survives. An orphaned restore would keep writing a database into a
+//! directory that the next e2d is cleaning up.
 
 use rustix::io::Errno;
 use rustix::process::{Pid, Signal, getppid, set_parent_process_death_signal};

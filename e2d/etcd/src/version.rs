@@ -1,7 +1,7 @@
-//! Which etcd it is, and what that one can do.
+//! etcd versions and their capabilities.
 //!
-//! Four minor versions are known here, 3.4 to 3.7; a value of [`EtcdVersion`] is always one of them, so that no code
-//! needs an answer for an etcd nobody has tried. What differs by patch release is asked by a function that names it.
+//! An [`EtcdVersion`] is always in the range 3.4 to 3.7, so no code has to handle an untested minor version.
+//! Differences between patch releases have named predicates.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;

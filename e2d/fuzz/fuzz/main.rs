@@ -1,4 +1,4 @@
-//! One target under libFuzzer: the one that the variable `E2D_FUZZ_TARGET` names.
+//! Runs the target named by `E2D_FUZZ_TARGET` under libFuzzer.
 #![no_main]
 #![allow(unsafe_code, missing_docs, reason = "libFuzzer's entry is a C function, made by its macro")]
 

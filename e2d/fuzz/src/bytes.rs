@@ -1,4 +1,4 @@
-//! What comes from the network.
+//! Fuzz targets for network input.
 
 use crate::ensure;
 use bytes::Bytes;

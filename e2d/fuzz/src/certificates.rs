@@ -1,4 +1,4 @@
-//! Certificates and keys that somebody hands in.
+//! Fuzz targets for user-supplied certificates and keys.
 
 use crate::ensure;
 use e2d_pki::{Authority, Certificate, Leaf, PrivateKey};

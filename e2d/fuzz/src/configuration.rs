@@ -1,6 +1,6 @@
-//! What an operator says: flags, variables and the file, all from one text.
+//! Fuzz target for flags, environment variables and the configuration file.
 //!
-//! Lines `--KEY VALUE` are flags, lines `$NAME VALUE` are variables, all others are the file.
+//! In the input, `--KEY VALUE` lines are flags, `$NAME VALUE` lines are variables, and the rest is the file.
 
 use crate::ensure;
 use e2d::config::{self, ConfigFile, Given};

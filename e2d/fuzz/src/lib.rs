@@ -1,8 +1,7 @@
-//! Hostile bytes for everything that reads bytes (S22).
+//! Fuzz targets for every parser (S22).
 //!
-//! A target is a function of bytes that returns, whatever they are: it panics where a promise is broken.
-//! `cargo xtask fuzz TARGET` runs one under libFuzzer, guided by coverage, on the stable compiler; the tests
-//! play every file of `corpora/` to its target. What was found is kept there.
+//! A target accepts arbitrary bytes and panics only if an invariant is violated. `cargo xtask fuzz TARGET` runs one
+//! under coverage-guided libFuzzer on stable Rust. Findings are kept in `corpora/`, which the tests replay.
 
 mod bytes;
 mod certificates;

@@ -1,4 +1,4 @@
-//! What comes from the store, from a disk, and in a node's word.
+//! Fuzz targets for backup store objects, local state files and gossiped node state.
 
 use crate::ensure;
 use e2d_backup::archive::Manifest;

@@ -1,4 +1,4 @@
-//! Every file of every corpus, played to its target: what was found once is not found again (S22).
+//! Replays every corpus file against its target as a regression test (S22).
 
 use e2d_fuzz::TARGETS;
 use std::path::Path;

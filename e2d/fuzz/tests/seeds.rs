@@ -1,4 +1,4 @@
-//! The seeds that are made by the program's own writers are what they write.
+//! Checks that generated corpus seeds match the current encoders' output.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on has failed")]
 
 use bytes::Bytes;

@@ -1,4 +1,4 @@
-//! How fast a death is noticed by all (T3), and how often the living are suspected, in virtual time.
+//! Measures failure detection time (T3) and the false suspicion rate, in virtual time.
 //!
 //! `cargo run --release -p e2d-gossip --example detection [SEEDS]`
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]

@@ -1,4 +1,4 @@
-//! A thousand nodes (T11): how long a change takes to reach all, and what a node sends, in virtual time.
+//! Measures propagation time and per-node traffic with 1,000 nodes (T11), in virtual time.
 //!
 //! `cargo run --release -p e2d-gossip --example thousand [NODES] [LOSS]`
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]

@@ -1,8 +1,8 @@
-//! Addresses that are to be greeted, and how often.
+//! Schedules handshakes with seeds and dead peers.
 //!
-//! Seeds are greeted until each is a live peer, and the dead as long as they are remembered, so that
-//! whoever comes back, and whatever partition heals, is found without anybody's help. Fast at first,
-//! because nodes start together; then with backoff, and slower the more addresses are silent.
+//! Seeds are retried until they are live peers, and dead peers until they are forgotten, so restarts and healed
+//! partitions are discovered automatically. Retries start fast, because nodes boot together, then back off, more so
+//! when many addresses are unreachable.
 
 use e2d_core::time::Moment;
 use std::collections::{BTreeMap, BTreeSet};

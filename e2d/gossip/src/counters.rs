@@ -1,4 +1,4 @@
-//! What the engine counts: for metrics, and so that nothing is dropped in silence.
+//! Engine counters, for metrics and to account for everything that is dropped.
 
 use std::fmt;
 

@@ -1,8 +1,8 @@
-//! Packets that overtook the one that opens their session.
+//! Buffers packets that arrive before their session opens.
 //!
-//! Without a session nobody can tell whether a packet is a replay. But the packet that opens one is
-//! fresh, and a process counts its packets: whatever has a higher counter was sealed later, so it is
-//! fresh, too. Only that is let through. Bounded in processes, packets and bytes; emptied by each sweep.
+//! Replays cannot be detected without a session. The packet that opens one is known to be fresh, so buffered packets
+//! with a higher counter are too, and only those are delivered. The buffer is bounded in senders, packets and bytes,
+//! and each sweep clears it.
 
 use e2d_core::id::{BootId, NodeId};
 use e2d_core::time::Moment;

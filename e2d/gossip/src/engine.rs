@@ -1,11 +1,10 @@
-//! The protocol as a pure machine: inputs and a moment in, packets, events and the next moment out.
+//! The gossip state machine: takes an input and the time, and returns packets, events and the next deadline.
 //!
-//! It promises to be deterministic: no clock, no IO, no ambient randomness, and no order that depends
-//! on a hash. It promises bounded tables whatever it is fed. It does not judge: that a peer is held
-//! dead is told as an event, with when it was last heard, and the caller decides.
+//! It is deterministic, with no clock, I/O, ambient randomness or hash ordering. Its tables are bounded for any
+//! input. A dead peer is reported as an event with its last contact time, and the caller decides what to do.
 //!
-//! The parts: `receive` opens packets and lets through what is fresh; `handshake` greets addresses,
-//! opens sessions and chooses our bump; `swim` drives foca; `spread` carries items.
+//! `receive` decrypts packets and drops replays, `handshake` opens sessions and chooses the bump, `swim` drives foca,
+//! and `spread` disseminates items.
 
 mod handshake;
 mod receive;

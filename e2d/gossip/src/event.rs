@@ -1,4 +1,4 @@
-//! What goes into the engine and what comes out of it.
+//! Engine inputs and outputs.
 
 use crate::identity::Peer;
 use crate::keys::Keyring;

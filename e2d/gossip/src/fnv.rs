@@ -1,6 +1,6 @@
-//! A small stable hash, where the standard library promises none: FNV-1a with a final mix.
+//! FNV-1a with a final mix, because the standard library has no stable hash.
 //!
-//! Sums of it travel between nodes, so it never changes. It is not for security.
+//! Nodes exchange these hashes, so the function must never change. It is not cryptographic.
 
 use std::hash::Hasher;
 

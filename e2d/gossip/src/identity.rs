@@ -1,8 +1,8 @@
-//! Who somebody is: a process of a node at an address.
+//! Peer identity: a node's process at an address.
 //!
-//! SWIM's unit is the socket address. Two identities at one address are ordered by their bump, a
-//! number that the newer process chooses after it has heard which one to exceed; no clock and no
-//! durable counter is involved. This module only orders; the choice is made in the engine's handshake.
+//! SWIM identifies members by socket address. Identities at one address are ordered by their bump, a generation
+//! number that a new process picks after learning which value to exceed. This needs no clock or durable counter. This
+//! module defines the order; the engine's handshake picks the value.
 
 use e2d_core::id::{BootId, NodeId};
 use serde::{Deserialize, Serialize};

@@ -1,15 +1,14 @@
-//! What each node last said about itself, by topic.
+//! Stores each node's latest published item per topic.
 //!
-//! Only the origin makes an item. Items of one process are ordered by that process's own counter. A
-//! process supersedes another of the same node when its (bump, boot) is higher: a process chooses its
-//! bump above any that its peers remember of its node, so the later one wins, with no clock and
-//! nothing durable. The highest seen is the node's *reign*; what belongs to another process is late
-//! news and refused, and a new reign drops what the old one said, on every topic. Hence two stores
-//! that have heard the same items agree, in whatever order they came.
+//! Only the origin node creates an item, and a per-process counter orders its items. Processes of one node are
+//! ordered by (bump, boot). A new process picks a bump above any that its peers remember, so it wins without a clock
+//! or durable state. The highest pair seen is the node's *reign*. Items from older processes are rejected, and a new
+//! reign drops the previous one's items on all topics. Stores that receive the same items therefore converge in any
+//! delivery order.
 //!
-//! Bounds: [`MAX_ORIGINS`] nodes, [`MAX_TOPICS`] topics each, [`MAX_ITEM_BYTES`] per body and
-//! [`MAX_STORE_BYTES`] in all. Items of a node that nobody has had alive for [`GONE_FOR`] are dropped;
-//! that age travels with the item, so copies do not keep each other alive.
+//! Limits: [`MAX_ORIGINS`] nodes, [`MAX_TOPICS`] topics per node, [`MAX_ITEM_BYTES`] per body and [`MAX_STORE_BYTES`]
+//! in total. Items expire when no peer has seen their node alive for [`GONE_FOR`]. That age is sent with the item, so
+//! replicas cannot keep each other alive.
 
 pub(crate) mod digest;
 

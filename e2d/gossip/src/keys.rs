@@ -1,8 +1,8 @@
-//! The gossip key: one or two master secrets, and everything that is derived from them.
+//! Derives gossip keys from one or two master secrets.
 //!
-//! Each purpose has a key of its own by HKDF-SHA256 (RFC 5869) under a label of its own: packets (one
-//! key per sending process, so that a counter is nonce enough), the key's public id, and the mark of
-//! ownership on the lineage object. Secrets are wiped when dropped, and nothing here has a `Debug`.
+//! HKDF-SHA256 (RFC 5869) with distinct labels yields the packet keys, the public key ID and the key for the lineage
+//! object's owner MAC. Each sending process has its own packet key, so a counter is a safe nonce. Secrets are
+//! zeroized on drop and do not implement `Debug`.
 
 use aws_lc_rs::aead::{AES_256_GCM, LessSafeKey, UnboundKey};
 use aws_lc_rs::hkdf::{HKDF_SHA256, KeyType, Prk, Salt};

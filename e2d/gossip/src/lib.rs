@@ -1,14 +1,12 @@
-//! SWIM gossip: a pure engine around foca, and its UDP and TCP shell.
+//! SWIM gossip: a deterministic engine built on foca, and its UDP and TCP transport.
 //!
-//! [`Engine`] is the protocol: who is there ([SWIM]), what each node says about itself (items, with
-//! anti-entropy), questions and answers, and the sealing of every packet. It does no IO, reads no
-//! clock and owns no randomness: the same inputs give the same outputs, bit for bit. [`Gossip`] is
-//! the thin shell that gives it sockets and a clock.
+//! [`Engine`] implements membership ([SWIM]), per-node items with anti-entropy, requests and responses, and packet
+//! encryption. It has no I/O, clock or ambient randomness, so the same inputs give identical outputs. [`Gossip`] adds
+//! sockets and a clock.
 //!
-//! What it promises: a node without the key learns nothing and changes nothing; a recorded packet
-//! replayed to a running or to a restarted node changes nothing; late news never overrides fresh
-//! news; every table is bounded. What it deliberately does not do: decide. Suspicion and silence are
-//! reported, never acted upon (S12), and bodies are opaque bytes.
+//! A node without the key can neither read nor change state. Replayed packets have no effect, even after a restart.
+//! Stale updates never override newer ones, and all tables are bounded. Suspected and unreachable peers are reported
+//! but never acted on (S12), and payloads are opaque.
 //!
 //! [SWIM]: https://www.cs.cornell.edu/projects/Quicksilver/public_pdfs/SWIM.pdf
 

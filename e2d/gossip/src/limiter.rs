@@ -1,7 +1,7 @@
-//! How often the unauthenticated, or the possibly replayed, may make us speak.
+//! Rate-limits responses to unauthenticated or possibly replayed packets.
 //!
-//! A fixed number of token buckets, chosen by a hash of whom the answer would go to: constant memory,
-//! and a flood of one sender's old greetings does not silence the answers to another.
+//! A hash of the recipient selects one of a fixed number of token buckets. Memory is constant, and a flood of one
+//! sender's replayed hellos does not starve the others.
 
 use crate::fnv::Fnv;
 use e2d_core::time::Moment;

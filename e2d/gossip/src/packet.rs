@@ -1,13 +1,12 @@
-//! The sealed packet: a header in clear, and a payload that only holders of the key can read or make.
+//! The packet format: a plaintext header and an encrypted, authenticated payload.
 //!
 //! ```text
 //! version 1 | key id 4 | sender node 8 | sender boot 8 | receiver boot 8, 0: unbound | counter 8 | sealed | tag 16
 //! ```
 //!
-//! Numbers are big-endian. The sealing is AES-256-GCM under the sending process's own key, with the
-//! counter as nonce and the whole header as associated data. A process counts from 1 and never twice
-//! the same, whatever the key, the receiver and the transport, so no nonce repeats under one key.
-//! Whether a packet is fresh is not decided here but in the sessions.
+//! Integers are big-endian. Encryption is AES-256-GCM with the sending process's key, the counter as nonce and the
+//! header as associated data. One counter, starting at 1, covers all keys, receivers and transports of a process, so
+//! nonces never repeat. Sessions handle replay detection.
 
 use crate::counters::Rejection;
 use crate::keys::{KeyError, KeyId, Keyring};

@@ -1,4 +1,4 @@
-//! The peers as the caller sees them, kept in step with foca's membership.
+//! The public peer table, synchronized with foca's membership.
 
 use crate::fnv::Fnv;
 use crate::identity::{Identity, Peer};

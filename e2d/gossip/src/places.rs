@@ -1,4 +1,4 @@
-//! How many connections may be open, in all and from one address: so that one stranger keeps nobody else out.
+//! Limits open connections in total and per address, so that one client cannot starve the others.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -1,11 +1,9 @@
-//! Which processes have shown that they are alive now, and which of their packets were seen.
+//! Sessions: proof that a peer is live, and replay protection.
 //!
-//! A session opens only with an echo of a recent challenge of ours, sent back from the very address
-//! that the process claims. Within a session a window refuses what was seen. So a packet recorded
-//! earlier does nothing: to a restarted receiver it is bound to another boot, to a running one it is
-//! seen or, if the session was forgotten meanwhile, it echoes no recent challenge. No clock of another
-//! machine is involved. What it does not prevent: an attacker on the path may hold a packet back and
-//! deliver it once, later.
+//! A session opens only when a recent challenge is echoed from the address that the peer claims. Within it, a sliding
+//! window rejects duplicates. A replayed packet thus fails in every case: a restarted receiver has another boot ID, a
+//! running one has seen the counter, and after the session expires the challenge is stale. No remote clock is
+//! involved. An on-path attacker can still delay a packet and deliver it once.
 
 use crate::identity::Peer;
 use crate::window::Window;

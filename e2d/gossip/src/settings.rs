@@ -1,7 +1,7 @@
-//! What an engine is told when it is made, and how foca is tuned by it.
+//! Engine settings and the foca configuration derived from them.
 //!
-//! The defaults keep T3: with three nodes and no loss a death is noticed by all within 3 s at p95.
-//! `examples/detection.rs` measures it; `docs/adr/0005-gossip-wire-and-keys.md` has the numbers.
+//! The defaults meet T3: with three nodes and no packet loss, all nodes detect a failure within 3 s at p95.
+//! `examples/detection.rs` measures this; results are in `docs/adr/0005-gossip-wire-and-keys.md`.
 
 use crate::keys::{KeyError, Keyring};
 use e2d_core::id::{BootId, NodeId};

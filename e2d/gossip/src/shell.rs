@@ -1,9 +1,8 @@
-//! The thin shell around the engine: one UDP socket and one TCP listener on the same port, and a clock.
+//! Runs the engine with a clock, and a UDP socket and TCP listener on one port.
 //!
-//! It promises that a slow caller never holds the protocol up: what is known is put into a `watch`
-//! channel as one snapshot, newer over older, and questions that nobody takes in time are dropped (their
-//! askers repeat them). It promises bounded memory towards strangers: few connections, short deadlines,
-//! short frames. It keeps nothing on disk and decides nothing.
+//! A slow caller never blocks the protocol: the latest state is published on a `watch` channel, and unread requests
+//! are dropped for their senders to retry. Limits on connections, time and frame size bound the memory that
+//! unauthenticated clients can use. There is no disk state and no policy.
 
 mod run;
 mod stream;

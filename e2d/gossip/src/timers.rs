@@ -1,4 +1,4 @@
-//! Timers as data: what is due when, in a fixed order.
+//! A deterministic timer queue.
 
 use crate::identity::Identity;
 use e2d_core::time::Moment;

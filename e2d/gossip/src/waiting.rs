@@ -1,7 +1,7 @@
-//! Payloads that wait until the process at an address has shown that it is alive.
+//! Queues outgoing payloads until the handshake with their address completes.
 //!
-//! Bounded in addresses, in payloads per address, in bytes and in time; what does not fit is dropped,
-//! as a datagram would be.
+//! The queue is bounded in addresses, payloads per address, bytes and time. Overflow is dropped, like a lost
+//! datagram.
 
 use crate::identity::Peer;
 use e2d_core::id::BootId;

@@ -1,7 +1,7 @@
-//! Which counters of one sender were already seen: the anti-replay window of RFC 6479.
+//! A per-sender anti-replay window (RFC 6479).
 //!
-//! Promises that no counter is accepted twice, and that every counter less than [`SPAN`] behind the
-//! newest is accepted once. What lies further back is refused unseen.
+//! No counter is accepted twice. A counter less than [`SPAN`] behind the newest is accepted once; older ones are
+//! always rejected.
 
 /// How far behind the newest counter a packet may arrive.
 pub(crate) const SPAN: u64 = 1024;

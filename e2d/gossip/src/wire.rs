@@ -1,9 +1,8 @@
-//! What is inside a sealed packet: one message of version 1.
+//! Version 1 of the message format inside an encrypted packet.
 //!
-//! A message is one byte for its kind and then its fields by postcard, but for foca's packets, which
-//! are carried as they are. How the format may grow: a kind that is not known is ignored and counted,
-//! and so are bytes after the known fields, so a later program may add kinds, and fields at the end. A
-//! change of anything else needs a new version byte in the header.
+//! A message is a kind byte followed by postcard-encoded fields, or by an unmodified foca packet. Unknown kinds and
+//! trailing bytes are counted and ignored, so later releases can add kinds and append fields. Any other change needs
+//! a new version byte in the header.
 
 use crate::identity::Identity;
 use crate::items::Head;

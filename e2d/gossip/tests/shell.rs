@@ -1,5 +1,5 @@
-//! The shell over real sockets on loopback: what the engine promises holds behind UDP and TCP, and
-//! neither strangers nor a slow caller hold it up.
+//! Tests the engine's guarantees over real UDP and TCP on loopback, including with unauthenticated clients and slow
+//! callers.
 #![expect(clippy::unwrap_used, reason = "what cannot be set up fails its test")]
 
 use bytes::Bytes;

@@ -1,5 +1,5 @@
-//! An authority's two files. The key is never written over unless that was said, and even then the
-//! former one stays beside it.
+//! Loads and saves a CA's certificate and key files. The key is replaced only on request, and the old one is kept
+//! next to it.
 
 use super::{Authority, AuthorityError};
 use crate::durable::{self, Owner, PUBLIC, ReadError, SECRET};

@@ -1,4 +1,4 @@
-//! The secrets of a cluster, of which there is one set for all controllers: made once, never replaced unasked.
+//! Cluster secrets shared by all controllers. They are created once and replaced only on request.
 
 use super::{SERVICE_ACCOUNT, Trust};
 use crate::authority::{Authority, AuthorityError};

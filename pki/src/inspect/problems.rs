@@ -1,4 +1,4 @@
-//! What of an inspection a person should mend, before anybody refuses a certificate. Pure.
+//! Lists the problems that an operator should fix before a certificate is rejected. No I/O.
 
 use super::render::verdict;
 use super::{CertificateReport, Content, FileReport, Inspection, PrivateKeyFile, Verdict};

@@ -1,4 +1,4 @@
-//! Shows an inspection: as a table for people, as JSON for programs. Pure.
+//! Renders an inspection as a table or as JSON. No I/O.
 
 use super::{CertificateReport, Content, FileReport, Inspection, PrivateKeyFile, Verdict};
 use crate::certificate::ExtendedUsage;

@@ -1,4 +1,4 @@
-//! Finds the files to inspect. Bounded in depth and number, so that a wrong path costs little.
+//! Finds the files to inspect. Depth and count are limited, so a wrong path is cheap.
 
 use camino::{Utf8Path, Utf8PathBuf};
 

@@ -1,4 +1,4 @@
-//! Carries out one action of the plan.
+//! Applies one action of an issuance plan.
 
 use super::plan::{Action, Reason};
 use crate::authority::{Authority, AuthorityError};

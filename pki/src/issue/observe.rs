@@ -1,4 +1,4 @@
-//! Looks at the files of the wanted leaves. Changes nothing, judges nothing that depends on the time.
+//! Reads the existing files of the desired certificates. Read-only and independent of the time.
 
 use crate::certificate::Certificate;
 use crate::chain;

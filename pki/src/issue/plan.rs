@@ -1,8 +1,7 @@
-//! Decides which leaves to issue, and when to look again. Pure.
+//! Decides which certificates to issue and when to check again. No I/O.
 //!
-//! A leaf is issued when it is missing, when what is there is not what is wanted, or when it is due.
-//! Two things are not reasons: a certificate that could only get the same end again (its authority
-//! ends then too), and files that could not be looked at.
+//! A certificate is issued if it is missing, differs from the desired one or is due for renewal. It is skipped if its
+//! files are unreadable, or if renewal cannot extend it because the CA expires at the same time.
 
 use super::observe::{Found, FoundPair};
 use crate::certificate::Certificate;

@@ -1,4 +1,4 @@
-//! Authorities: what openssl reads in ours, and that we read and use openssl's.
+//! Tests that openssl accepts our CAs and that we can use CAs made by openssl.
 
 use crate::openssl::{Bench, leaves, now};
 use e2d_pki::{Authority, AuthorityFiles, Existing, KeyType, Name, SaveError, Saved};

@@ -1,4 +1,4 @@
-//! A controller's certificates: golden, and each good for its own use alone.
+//! Compares controller certificates with a golden file and checks that each is valid only for its purpose.
 
 use crate::openssl::{Bench, days, now};
 use e2d_pki::cluster::secrets::{self, Owner};

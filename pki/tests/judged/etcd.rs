@@ -1,5 +1,5 @@
-//! Real etcd, old and new, with our tree: its peers find each other, its clients are let in, strangers
-//! are not, and its HTTP gateway shows why the server's leaf may also connect.
+//! Runs old and new etcd versions with our certificates: peers connect, trusted clients are accepted and others
+//! rejected. The HTTP gateway shows why the server certificate needs client authentication.
 
 use crate::openssl::Bench;
 use anyhow::{Context, Result, bail};

@@ -1,4 +1,4 @@
-//! The secret of gossip: one for each key in any file format, and none from a bad file.
+//! Tests that the gossip secret is independent of the key's file format and that invalid files are rejected.
 
 use crate::openssl::Bench;
 use e2d_pki::gossip::SecretError;

@@ -1,4 +1,4 @@
-//! Loading an identity: every way in which files can be wrong has its own message.
+//! Tests that each kind of invalid identity file has its own error message.
 
 use crate::openssl::{Bench, days, leaves, now};
 use e2d_pki::{Identity, IdentityError, IdentityFiles, KeyType, Usage, Warning};

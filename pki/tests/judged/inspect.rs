@@ -1,4 +1,4 @@
-//! What `inspect` tells of good and bad files.
+//! Tests `inspect` on valid and invalid files.
 
 use crate::openssl::{Bench, days, hosts, leaves, now};
 use camino::Utf8PathBuf;

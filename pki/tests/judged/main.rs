@@ -1,6 +1,6 @@
-//! What this crate makes and accepts, judged by others: the openssl program, rustls, and real etcd.
+//! Interoperability tests against openssl, rustls and real etcd.
 //!
-//! openssl must be in `PATH`; etcd is found as `e2d-testkit` finds it.
+//! openssl must be in `PATH`. `e2d-testkit` locates etcd.
 
 #[cfg(test)]
 mod authority;

@@ -1,4 +1,4 @@
-//! A folder of one test, the openssl program in it, and trees to judge.
+//! Test fixture: a temporary directory, an openssl runner and sample certificates.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pki::{Authority, AuthorityFiles, Existing, Host, KeyType, Leaf, Role, issue, leaf};

@@ -1,4 +1,4 @@
-//! Renewal of what lies in a folder, without a list.
+//! Tests renewal of the certificates found in a directory.
 
 use crate::openssl::{Bench, days, leaves, now};
 use e2d_pki::renew::{self, Issuer, State};

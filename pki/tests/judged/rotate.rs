@@ -1,4 +1,4 @@
-//! One authority follows another, judged by openssl.
+//! Tests CA rotation, verified with openssl.
 
 use crate::openssl::{Bench, leaves, now};
 use e2d_pki::rotate::{RotateError, Step, step};

@@ -1,4 +1,4 @@
-//! S19: no private key and no secret in any `Debug`, `Display` or error.
+//! Tests that no private key or secret appears in `Debug`, `Display` or errors (S19).
 
 use crate::openssl::{Bench, leaves, now};
 use e2d_pki::inspect::{self, inspect};

@@ -1,4 +1,4 @@
-//! Mutual TLS between two ends in memory: who is let in, who is not, and what changes while it runs.
+//! Tests mutual TLS in memory: accepted peers, rejected peers and live reload.
 
 use crate::openssl::{Bench, days, leaves, now};
 use e2d_pki::tls::{Live, client_config, server_config};

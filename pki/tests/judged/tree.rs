@@ -1,4 +1,4 @@
-//! The tree of an etcd member: golden, judged by openssl, idempotent, and whole after any crash.
+//! Tests issuing an etcd member's certificates: golden output, openssl verification, idempotence and crash safety.
 
 use crate::openssl::{Bench, days, hosts, leaves, now};
 use e2d_pki::issue::{self, Action, Verdict};

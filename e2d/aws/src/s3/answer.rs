@@ -1,6 +1,6 @@
-//! What a server's refusal, or its silence, means for a store.
+//! Maps S3 errors and timeouts to backup store errors.
 //!
-//! The codes are S3's ([error responses]); other servers use the same.
+//! Compatible servers use the same codes as S3 ([error responses]).
 //!
 //! [error responses]: https://docs.aws.amazon.com/AmazonS3/latest/API/ErrorResponses.html
 

@@ -1,4 +1,4 @@
-//! Which bucket, and where in it.
+//! Parses and validates a bucket name and prefix.
 
 use std::fmt;
 

@@ -1,8 +1,8 @@
-//! Whether a server keeps the conditions of writes.
+//! Checks that the server supports conditional writes.
 //!
-//! All that keeps two nodes from founding two clusters is that of two conditional writes one is refused (S1). A server that
-//! does not know `If-None-Match` and `If-Match` ignores them and says that all is well. So it is tried out once, on an object of
-//! its own. That a server which keeps them one at a time also keeps them in a race cannot be found out like that.
+//! Only a rejected conditional write stops two nodes from bootstrapping two clusters (S1). A server without
+//! `If-None-Match` and `If-Match` support ignores them and reports success, so they are tested once on a probe
+//! object. The probe is sequential and cannot prove that the server handles races correctly.
 
 use super::S3Store;
 use crate::retry::retry;

@@ -1,8 +1,8 @@
-//! Large objects on their way to a bucket, in parts ([multipart uploads]).
+//! Uploads large objects with [multipart uploads].
 //!
-//! While one part is filled the ones before it are sent, each again if that fails, so memory holds three of them. Nothing is to
-//! be seen of an object until its last part is there. Whoever gives up has the parts thrown away; those of a process that died
-//! are left to the bucket's own rules.
+//! One part is filled while earlier ones upload, each with retries, so memory holds three parts. The object is
+//! invisible until the upload completes. A failed or cancelled upload is aborted; parts left by a crashed process are
+//! left to the bucket's lifecycle rules.
 //!
 //! [multipart uploads]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html
 

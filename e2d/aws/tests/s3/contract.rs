@@ -1,4 +1,4 @@
-//! The contract of all stores.
+//! Runs the backup store conformance suite against S3.
 
 use crate::store;
 use anyhow::{Context as _, Result};

@@ -1,4 +1,4 @@
-//! Archives under a key that never leaves KMS.
+//! Tests snapshots encrypted with a KMS master key.
 
 use crate::login;
 use anyhow::{Result, ensure};

@@ -1,4 +1,4 @@
-//! What a bucket deletes by itself.
+//! Tests bucket lifecycle rules.
 
 use crate::{login, store};
 use anyhow::{Context as _, Result, ensure};

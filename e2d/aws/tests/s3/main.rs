@@ -1,4 +1,4 @@
-//! Buckets as stores and keys of KMS, on real servers.
+//! Integration tests of the S3 and KMS backends against real servers.
 
 #[cfg(test)]
 mod contract;

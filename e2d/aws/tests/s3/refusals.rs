@@ -1,4 +1,4 @@
-//! What is made of a server that refuses, fails, or is not there.
+//! Tests error classification when the server denies a request, fails or is unreachable.
 
 use crate::lifecycle::client;
 use crate::{login, store};

@@ -1,4 +1,4 @@
-//! The contract of all stores on a line that breaks every few requests, for whoever repeats what failed as the port's errors say.
+//! Runs the conformance suite over a connection that fails every few requests, retrying as the store's errors direct.
 
 use crate::store;
 use anyhow::{Context as _, Result, ensure};

@@ -1,9 +1,8 @@
-//! Reads an archive back, opens it as a database, and records what was found.
+//! Verifies a snapshot by downloading it and opening it as a database.
 //!
-//! The record lies beside the manifest and is replaced by each later check. What it says is evidence, not
-//! a claim: whoever writes `sound` has held both digests against the bytes in the store and has gone
-//! through every page and record (S15). A store that cannot be asked, or a disk without room, gives an
-//! error and no record: it says nothing about the archive.
+//! The result is stored next to the manifest and replaced by each later check. `sound` means that both checksums
+//! matched the stored bytes and every page and record was read (S15). An unreachable store or a full disk says
+//! nothing about the snapshot, so it returns an error and stores no result.
 
 use super::read::{FetchError, bring};
 use super::unnamed::Unnamed;

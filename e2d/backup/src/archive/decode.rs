@@ -1,8 +1,7 @@
-//! From the stored bytes back to the database, in one pass and bounded memory.
+//! Decodes stored snapshot data into a database, in one pass and bounded memory.
 //!
-//! Every byte is held against the manifest: sizes, digests, one frame and nothing behind it. No more
-//! than the manifest's plain size is ever written, whatever the compressed bytes ask for, and no more
-//! than 32 MiB of window is kept.
+//! Sizes and checksums must match the manifest, and the data must be exactly one frame. Output never exceeds the
+//! manifest's uncompressed size, and the window is limited to 32 MiB.
 
 use super::manifest::MAX_WINDOW_LOG;
 use super::{Extent, Manifest};

@@ -1,9 +1,8 @@
-//! From etcd's snapshot to the bytes that are stored, in one pass and constant memory.
+//! Encodes etcd's snapshot stream for storage, in one pass and constant memory.
 //!
-//! etcd's stream ends with the SHA-256 of all bytes before it, and its own mark for that is a size of 32
-//! above a multiple of 512 (etcd `client/v3/snapshot`). The digest is checked and dropped: it is the
-//! digest of the plain database in the manifest. What it proves is the transport, not the member's disk;
-//! that takes a walk through the database (see [`super::check()`]).
+//! The stream ends with a SHA-256 of the preceding bytes, which etcd detects by a size of 32 modulo 512 (etcd
+//! `client/v3/snapshot`). The trailer is verified and stripped, and becomes the database checksum in the manifest. It
+//! detects corruption in transit only; corruption on the member's disk takes a full scan (see [`super::check()`]).
 
 use super::{Codec, Compression, Extent};
 use crate::frames::Sealer;

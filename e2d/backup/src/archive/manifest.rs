@@ -1,7 +1,7 @@
-//! The manifest: what the writer of an archive knew when its last byte was stored.
+//! The snapshot manifest: metadata written after the upload completes.
 //!
-//! It is JSON, never changes, and its digest names the archive. Fields that this version does not know
-//! are ignored; the digest covers them all the same. It claims, it does not prove: see [`super::Check`].
+//! It is immutable JSON, and its digest is the snapshot's ID. Unknown fields are ignored but covered by the digest. A
+//! manifest does not prove that the data is intact; see [`super::Check`].
 
 use super::{Archive, ArchiveName};
 use crate::frames::FRAME_BYTES;

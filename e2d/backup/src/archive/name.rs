@@ -1,8 +1,8 @@
-//! Where archives lie in a store.
+//! Object keys of snapshots.
 //!
-//! `archives/<epoch>/<revision>-<nonce>` and an ending for each part. Numbers have 20 digits, so that the
-//! order of keys is the order of epochs and revisions. No object says where another lies: all keys follow
-//! from these three values.
+//! A key is `archives/<epoch>/<revision>-<nonce>` plus a suffix for each part. Numbers are padded to 20 digits so
+//! that keys sort by epoch and revision. All keys derive from these three values; no object refers to another's
+//! location.
 
 use crate::store::Key;
 use e2d_core::id::{Epoch, Nonce, Revision};

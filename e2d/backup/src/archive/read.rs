@@ -1,7 +1,7 @@
-//! Brings an archive back from the store.
+//! Downloads a snapshot from the backup store.
 //!
-//! A download that breaks goes on from where it broke. The file appears under its name only when its
-//! digests fit, and a failure or a crash leaves none.
+//! Interrupted downloads resume. The file appears only after its checksums match, so a failure or crash leaves no
+//! partial file.
 
 use super::decode::{DecodeError, Proof, decode_by};
 use super::unnamed::{Lasts, Unnamed};

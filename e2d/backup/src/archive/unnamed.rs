@@ -1,8 +1,8 @@
-//! Files that have no name until they are complete.
+//! Temporary files that get a name only when complete.
 //!
-//! A database on the local disk is plain text, so that no crash may leave one behind (S19): the file is
-//! made without a name (`O_TMPFILE`) and gets one by `link`, if at all. Where the file system cannot do
-//! that, it has a hidden name until then, and a crash leaves it to [`clear_hidden`].
+//! A local database is unencrypted, so a crash must not leave one behind (S19). Files are created with `O_TMPFILE`
+//! and named with `link` if needed. File systems without that support get a hidden file, which [`clear_hidden`]
+//! removes after a crash.
 
 use crate::rename::rename_new;
 use crate::room::Space;

@@ -1,7 +1,7 @@
-//! Takes a snapshot to the store.
+//! Uploads a snapshot to the backup store.
 //!
-//! The snapshot is compressed in a blocking thread while the store takes what has come out of it, so that
-//! neither waits for the other; a few MiB lie between them. Nothing is ever on a local disk.
+//! Compression runs on a blocking thread, concurrently with the upload, with a buffer of a few MiB between them.
+//! Nothing is staged on local disk.
 
 use super::encode::{EncodeError, Encoded, encode};
 use super::{Archive, Compression, Encryption, FORMAT, Manifest, Part, SnapshotForm};

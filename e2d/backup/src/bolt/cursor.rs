@@ -1,4 +1,4 @@
-//! Goes through a bucket in the order of its keys.
+//! Iterates over a bucket in key order.
 
 use super::page::{Kind, Leaf, Page};
 use super::{Bolt, BoltError, Bucket, MAX_DEPTH, Reached, Root};

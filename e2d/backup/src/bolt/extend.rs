@@ -1,11 +1,11 @@
-//! Adds records to a bolt file.
+//! Appends records to a bbolt file.
 //!
-//! Nothing that is there is changed: new pages are put behind the last one, the branches above them are written anew there, and at
-//! last a new meta page makes them count. What no page leads to any more is free; bbolt finds that out by itself when it opens a file
-//! that lists no free pages, as etcd's do not (bbolt `db.go`, `freepages`). A file that was cut off in between is as it was before.
+//! Writes are copy-on-write: new pages and their parent branches go at the end of the file, and a new meta page
+//! commits them. An interrupted write leaves the previous state. bbolt reclaims unreachable pages when it opens a
+//! file without a freelist, as etcd's are (bbolt `db.go`, `freepages`).
 //!
-//! Two of bbolt's own rules are kept that a reader does not check: all leaves of a bucket are equally deep, and a branch has at least
-//! two children (bbolt `node.go`, `rebalance`).
+//! Two bbolt invariants that readers do not check are preserved: all leaves of a bucket have the same depth, and a
+//! branch has at least two children (bbolt `node.go`, `rebalance`).
 
 use super::page::{Kind, Page};
 use super::{Bolt, BoltError, Bucket, Cursor, MAX_DEPTH, Reached, Root};

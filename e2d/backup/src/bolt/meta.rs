@@ -1,4 +1,4 @@
-//! The two meta pages, of which the newer valid one counts.
+//! Parses the two meta pages and selects the newest valid one.
 
 use super::BoltError;
 use std::io::{self, Read, Seek, SeekFrom};

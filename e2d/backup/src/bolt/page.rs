@@ -1,4 +1,4 @@
-//! One page of a tree and its elements.
+//! Parses a B+tree page and its elements.
 
 use super::{BoltError, Meta};
 use std::io::{Read, Seek, SeekFrom};

@@ -1,4 +1,4 @@
-//! What a store's lists show of archives, before any object is read.
+//! Finds snapshots in store listings, without reading any object.
 
 use crate::archive::{ArchiveName, Part};
 use crate::store::{Entry, Key, Stamp, Store, StoreError, each};

@@ -1,4 +1,4 @@
-//! The small objects of one archive: reading them, and what they say together.
+//! Reads a snapshot's metadata objects and classifies the snapshot.
 
 use super::list::{Parts, State};
 use super::{Contents, Damaged, Listed, Unreadable};

@@ -1,8 +1,8 @@
-//! Reads a catalogue again and again, and each object only once in each of its states.
+//! Polls the catalogue, reading each version of an object only once.
 //!
-//! Manifests never change, and a record is replaced by each later check; a list shows both ([`Stamp`]). So a
-//! look that finds nothing new costs the lists alone. What could not be read is tried again at each look. The
-//! memory is bounded by how many archives are kept.
+//! Manifests are immutable, and a listing shows when a verification result changes ([`Stamp`]). A poll that finds
+//! nothing new therefore costs only the listings. Failed reads are retried on every poll. Memory is bounded by the
+//! number of retained snapshots.
 //!
 //! [`Stamp`]: crate::store::Stamp
 

@@ -1,4 +1,4 @@
-//! Large objects.
+//! Conformance tests for streamed objects.
 
 use super::{Handles, Violation, create, done, ensure, get, key, list_all, noise, refused};
 use crate::store::{Key, Span, Store, StoreError};

@@ -1,4 +1,4 @@
-//! Lists.
+//! Conformance tests for listings.
 
 use super::{Handles, Violation, create, done, ensure, key, list_all};
 use crate::store::{Condition, Entry, Prefix, Store};

@@ -1,4 +1,4 @@
-//! Small objects, many writers: of all that want the same, exactly one gets it, every time.
+//! Conformance tests for concurrent conditional writes: exactly one writer must win.
 
 use super::{Handles, Violation, create, done, ensure, get, key, refused};
 use crate::store::{Condition, Key, Store, StoreError, Version};

@@ -1,4 +1,4 @@
-//! Small objects, one writer.
+//! Conformance tests for small objects with a single writer.
 
 use super::{Handles, Violation, create, done, ensure, get, key, list_all, noise, refused};
 use crate::store::{Condition, Span, Version};

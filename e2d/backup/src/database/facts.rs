@@ -1,4 +1,4 @@
-//! Everything that a database says of itself, read in one go.
+//! Validates a database and collects its metadata in one pass.
 
 use super::latest::{self, History, Tracker};
 use super::{Database, DatabaseError, record};

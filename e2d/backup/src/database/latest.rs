@@ -1,9 +1,8 @@
-//! The newest change of each key, in bounded memory.
+//! Finds the latest version of each key in bounded memory.
 //!
-//! The keyspace is in the order of its history, so which change of a key is the newest is known only at
-//! the end. What is remembered of a key is a fingerprint of 128 bits under a random key and the place of
-//! its newest change; where that is too much, the keys are split by fingerprint, and the history is read
-//! once for each part.
+//! Records are in revision order, so the latest version is known only at the end. For each key, the scan keeps a
+//! randomly keyed 128-bit fingerprint and the position of its latest record. If that exceeds the memory limit, keys
+//! are partitioned by fingerprint and each partition gets its own pass.
 
 use super::record::{self, Position};
 use super::{Database, DatabaseError, KeyValue, MAX_VALUE_BYTES};

@@ -1,7 +1,7 @@
-//! One record of the keyspace: one change of one key.
+//! An MVCC record: one change to one key.
 //!
-//! The bolt key is 8 bytes of revision, `_`, 8 bytes of the change's number within it, and `t` when the
-//! key was deleted. The value is etcd's `mvccpb.KeyValue`; of a deletion, only the key in it.
+//! The bbolt key is an 8-byte revision, `_`, an 8-byte sub-revision, and `t` for a tombstone. The value is etcd's
+//! `mvccpb.KeyValue`; a tombstone's has only the key.
 
 use super::DatabaseError;
 use e2d_core::id::Revision;

@@ -1,4 +1,4 @@
-//! The end of a keyspace's history, without a walk through the rest.
+//! Reads the most recent revisions without scanning the whole database.
 
 use super::record::{Position, Record};
 use super::{Database, DatabaseError, MAX_VALUE_BYTES};

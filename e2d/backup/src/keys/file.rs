@@ -1,4 +1,4 @@
-//! A master key that is a file of random bytes.
+//! A master key derived from a file of random bytes.
 
 use super::{MasterKey, MasterKeyError, Secret, Wrapped, derive, unwrap, wrap};
 use crate::store::BoxFuture;

@@ -1,6 +1,6 @@
-//! A master key that a person can remember.
+//! A master key derived from a passphrase.
 //!
-//! scrypt (RFC 7914) makes it dear to guess: each try takes 32 MiB and a tenth of a second.
+//! scrypt (RFC 7914) makes each guess cost 32 MiB and about 0.1 s.
 
 use super::{MasterKey, MasterKeyError, Secret, Wrapped, random, unwrap, wrap};
 use crate::store::BoxFuture;

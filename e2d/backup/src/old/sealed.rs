@@ -1,15 +1,15 @@
-//! The encryption of the program before: it is undone here, and never done.
+//! Decrypts Go e2d backups. This format is never written.
 //!
-//! | bytes | are |
+//! | bytes | content |
 //! |---|---|
 //! | 10 | `ENCRYPTED:` |
-//! | 1 to 10 | the size of the database, as Go's `PutVarint` writes a number |
-//! | 16 | the first counter |
-//! | as many as the database has | the database under AES-256-CTR |
+//! | 1 to 10 | database size, encoded by Go's `PutVarint` |
+//! | 16 | initial counter |
+//! | database size | database, encrypted with AES-256-CTR |
 //! | 32 | HMAC-SHA-512/256 (RFC 2104) of the database |
 //!
-//! One key does both: the SHA-512/256 of the authority's private key, as its file holds it in DER. The tag covers the plain
-//! bytes alone and comes last, so that nothing is known to be right before everything was decrypted.
+//! The cipher and the MAC share one key: the SHA-512/256 of the DER in the CA key file. The tag covers only the
+//! plaintext and comes last, so nothing is authenticated until everything is decrypted.
 
 use super::OldError;
 use crate::archive::{fill, is_database};

@@ -1,7 +1,7 @@
-//! Where the program before keeps its backups, and which of them it would restore.
+//! Go e2d's backup layout, and which backup it would restore.
 //!
-//! Each is an object of its own, `etcd.snapshot.<seconds since 1970>`. The pointer beside them names the newest: a link in a folder, and in a
-//! bucket a JSON object. The oldest versions had one object alone, `etcd.snapshot`.
+//! Each backup is an object named `etcd.snapshot.<Unix time>`. A pointer next to them names the latest: a symbolic
+//! link in a directory, or a JSON object in a bucket. The earliest versions wrote a single `etcd.snapshot`.
 
 use crate::archive::{Archive, FetchError, bring};
 use crate::keys::Keys;

@@ -1,4 +1,4 @@
-//! From whatever bytes a backup of another program has to the database in it. Blocking.
+//! Detects an imported backup's format and extracts the database. Blocking.
 
 use super::sealed::{self, MARK, OldKey};
 use super::{OldBackup, OldError};

@@ -1,4 +1,4 @@
-//! How far segments lead, by their names alone.
+//! Computes how far a chain of deltas reaches, from their names.
 
 use super::SegmentName;
 use e2d_core::id::Revision;

@@ -1,7 +1,7 @@
-//! What a segment's object holds.
+//! The format of a delta object.
 //!
-//! A line of JSON that says whose it is, then the records as etcd's database has them; compressed, and encrypted if there is a key, under
-//! one that only an object of this name has.
+//! A one-line JSON header identifies the delta, followed by records in etcd's database format. The object is
+//! compressed and, if a key is configured, encrypted with a key bound to the object's name.
 
 use super::{MAX_BYTES, Segment, SegmentName};
 use crate::archive::{Extent, FORMAT};

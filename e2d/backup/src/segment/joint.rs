@@ -1,4 +1,4 @@
-//! By what two pieces of one history know each other.
+//! The digest that links a delta to the history it continues.
 
 use super::{Chain, SegmentError, SegmentName, Stream, read, usable};
 use crate::database::Record;

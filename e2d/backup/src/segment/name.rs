@@ -1,7 +1,7 @@
-//! Where segments lie in a store.
+//! Object keys of deltas.
 //!
-//! `segments/<epoch>/<cluster id>/<last>-<follows>-<seconds>-<writer>` and an ending. The last revision comes first, so that a list which
-//! begins behind one revision has just the segments that lead beyond it.
+//! A key is `segments/<epoch>/<cluster id>/<last>-<follows>-<seconds>-<writer>` plus a suffix. The last revision
+//! comes first, so a listing that starts after a revision returns exactly the deltas that extend past it.
 
 use super::FOLDER;
 use crate::keys::{KeyPlace, Keys};

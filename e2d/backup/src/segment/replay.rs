@@ -1,7 +1,7 @@
-//! Adds the changes of segments to the database of an archive.
+//! Applies deltas to a snapshot's database without running etcd.
 //!
-//! They are put where etcd itself would have put them, so that no etcd has to run for it: the same revisions, versions and leases, at any revision on the
-//! way. What the database then lacks is what changes nothing for clients: where raft stood, and what was compacted since.
+//! Records are written where etcd would write them, preserving revisions, versions and leases at any target revision.
+//! The raft position and later compactions are not replayed; clients do not depend on them.
 
 use super::content::{decode, stored};
 use super::{Chain, Joint, Segment, SegmentError, SegmentName, Stream, usable};

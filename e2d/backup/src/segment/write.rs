@@ -1,4 +1,4 @@
-//! Writes segments.
+//! Uploads deltas.
 
 use super::content::encode;
 use super::{Segment, SegmentName, Stream};

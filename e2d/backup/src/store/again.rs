@@ -1,4 +1,4 @@
-//! Trying again what may work a moment later.
+//! Retries transient backup store errors.
 
 use super::Disposition;
 use std::fmt;

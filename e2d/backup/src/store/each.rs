@@ -1,4 +1,4 @@
-//! Lists of any length.
+//! Paginates listings of any length.
 
 use super::{Entry, Key, LIST_LIMIT, Page, Prefix, Store, StoreError};
 

@@ -1,4 +1,4 @@
-//! Why a store did not do what it was asked.
+//! Backup store errors.
 
 use rustix::io::Errno;
 use std::error::Error;

@@ -1,22 +1,20 @@
-//! A store in a folder, for `file://DIR/`: a local disk or a file system that several machines share.
+//! The `file://DIR/` backup store, on a local disk or a shared file system.
 //!
-//! Each object is a file with the object's key as its path. Writes go to a file in `.e2d-store/`, which
-//! is synced and then moved to its name in one step, so that a name never holds a part of an object; what
-//! a writer that died leaves there is removed by the next one. An object is created by
-//! `renameat2(RENAME_NOREPLACE)`, or by `link` where the file system lacks that. It is replaced under a
-//! lock on `.e2d-store/lock`, which excludes other processes, and other machines as far as the shared
-//! file system carries `flock` (NFS 4 does; a mount with `nolock` or `local_lock` does not).
+//! Each object is a file whose path is its key. Writes are staged in `.e2d-store/`, fsynced and renamed atomically;
+//! the next writer removes what a crashed one left there. Creation uses `renameat2(RENAME_NOREPLACE)`, or `link`
+//! where that is unsupported. Replacement locks `.e2d-store/lock`, which excludes other processes, and other machines
+//! if the file system propagates `flock` (NFS 4 does, unless mounted with `nolock` or `local_lock`).
 //!
-//! Versions are SHA-256 digests of the content. Folders are made with mode 0700, files with 0600; what root
-//! makes is given to the owner of the folder, so that a verb that a person runs as root shuts nobody out.
-//! Symbolic links below the folder are never followed. A list of a shared file system is as fresh as its client's
-//! cache of attributes, which a mount option bounds (NFS: `acdirmax`, a minute).
+//! Versions are SHA-256 digests of the content. Directories get mode 0700 and files 0600. Anything root creates is
+//! chowned to the directory's owner, so running a command as root does not lock the daemon out. Symbolic links inside
+//! the directory are never followed. On a shared file system, listings can be as stale as the client's attribute
+//! cache (NFS: `acdirmax`, one minute).
 //!
-//! **Others need room too.** Archives and segments are refused ([`StoreError::Full`]) where they would leave less than 1 GiB of the file system free,
-//! or a tenth of a small one: etcd may have its data there.
+//! **Disk reserve.** etcd may share the file system, so snapshots and deltas fail with [`StoreError::Full`] if they
+//! would leave less than 1 GiB free, or 10% of a small file system.
 //!
-//! **Missing is not empty** (S2). A folder that does not exist, or whose mount point is listed in
-//! `/etc/fstab` while nothing is mounted there, is [`StoreError::Unreachable`].
+//! **Missing is not empty** (S2). The store is [`StoreError::Unreachable`] if the directory does not exist, or if its
+//! mount point is in `/etc/fstab` but not mounted.
 
 mod listing;
 mod lock;

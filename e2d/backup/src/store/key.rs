@@ -1,8 +1,7 @@
-//! What objects are called.
+//! Validated object keys.
 //!
-//! A key is a relative path of ordinary names: it can be a file below a folder and the tail of an S3
-//! key alike, and it cannot lead out of either. Names that begin with a dot are left to the stores
-//! themselves and to the tools that leave hidden files about.
+//! A key is a relative path that works both under a directory and under an S3 prefix, and cannot escape either. Names
+//! that start with a dot are reserved for the stores and for other tools' hidden files.
 
 use std::fmt;
 

@@ -1,7 +1,6 @@
-//! A store in memory, for tests and the simulator, with faults that can be switched on.
+//! An in-memory store with fault injection, for tests and the simulator.
 //!
-//! It has no clock and no randomness: a run with the same calls has the same results. Its content is
-//! bounded by what is put into it alone.
+//! It is deterministic, with no clock or randomness, and has no size limit.
 
 use super::LIST_LIMIT;
 use super::{

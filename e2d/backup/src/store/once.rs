@@ -1,4 +1,4 @@
-//! Writing what nobody else writes.
+//! Creates objects that have only one writer.
 
 use super::{Condition, Disposition, Key, Store, StoreError};
 

@@ -1,4 +1,4 @@
-//! Backups of the program before and of `etcdctl`, made by those; and the same, damaged.
+//! Tests real Go e2d and `etcdctl` backups, intact and corrupted.
 
 use super::{base64, data, expected, keys, latest};
 use camino::Utf8Path;

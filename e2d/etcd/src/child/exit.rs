@@ -1,8 +1,8 @@
-//! What an etcd died of.
+//! Classifies why etcd exited.
 //!
-//! The exit code says little: 1 stands for anything from a busy port to corrupt data, and a removed member exits with
-//! 0 or 1 at random. So the last lines of the log decide, by the messages of etcd 3.4 to 3.7. Of a JSON line only its
-//! message and its error are read and kept: request logs may name keys of the store.
+//! The exit code says little: 1 covers everything from a busy port to corrupt data, and a removed member exits with 0
+//! or 1 at random. The last log lines are therefore matched against the messages of etcd 3.4 to 3.7. Only the message
+//! and error of a JSON line are kept, because request logs may contain key names.
 
 use super::process::Status;
 use serde::Deserialize;

@@ -1,4 +1,4 @@
-//! With which flags an etcd runs, beside those that it would be started with.
+//! Compares a running etcd's flags with the desired flags.
 
 use super::process;
 use e2d_core::id::Digest;

@@ -1,12 +1,12 @@
-//! etcd's log: `<data-dir>/e2d/etcd.log`, and the part before it in `etcd.log.1`.
+//! Manages etcd's log, `<data-dir>/e2d/etcd.log`, and its rotated copy, `etcd.log.1`.
 //!
-//! etcd writes to a file and not to a pipe, because it must outlive e2d and 3.4 dies of a broken pipe. The log is
-//! also the only witness of many deaths, the exit code being 0 or 1 for most of them, so each start writes a line with
-//! its run before etcd does, and only what follows that line counts for it.
+//! etcd logs to a file because it must outlive e2d, and 3.4 exits on a broken pipe. The log is often the only
+//! evidence of why etcd exited, since most exit codes are 0 or 1. Each start first writes a marker with its run ID,
+//! and only later lines are attributed to that run.
 //!
-//! Bounded: when the file has grown past [`LIMIT_BYTES`] it is copied aside and emptied under the running server,
-//! which appends. What etcd writes between the two, a matter of microseconds, is lost. On a disk that has no room for
-//! the copy and as much again it grows on: the room is etcd's own first.
+//! Past [`LIMIT_BYTES`], the file is copied and truncated while etcd keeps appending. Lines written in the
+//! microseconds between the two steps are lost. Rotation is skipped unless twice the log's size is free, because etcd
+//! needs the space more.
 
 use super::RunId;
 use crate::durable;

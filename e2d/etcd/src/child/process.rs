@@ -1,7 +1,6 @@
-//! Processes as the kernel shows them, by pidfd and `/proc`.
+//! Identifies processes through pidfd and `/proc`.
 //!
-//! A process is the same one as before when the boot id of the machine, its number and its start time are the same:
-//! numbers are used again, but not within one tick of the clock that counts starts.
+//! A process is identified by boot ID, PID and start time. PIDs are reused, but not within one clock tick.
 
 use super::User;
 use camino::Utf8Path;

@@ -1,8 +1,7 @@
-//! What e2d wrote down about the etcd it started: `<data-dir>/e2d/child`.
+//! The etcd process state file, `<data-dir>/e2d/child`.
 //!
-//! The record exists before the process does, with a random run id that the process gets as well, so that no moment
-//! is left in which an etcd of ours runs and nobody could know. Format 1 is one JSON object; a reader ignores keys it
-//! does not know and refuses a higher format.
+//! It is written before the spawn, with a random run ID that the process also receives, so an etcd started by e2d is
+//! always identifiable. Format 1 is a JSON object. Readers ignore unknown keys and reject newer formats.
 
 use super::process::{self, Identity};
 use crate::durable;

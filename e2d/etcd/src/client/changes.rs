@@ -1,7 +1,7 @@
-//! The stream of a cluster's changes, as one member gives it.
+//! Watches all changes through one member.
 //!
-//! Each change comes as etcd's own database records it, in the order of history, and a revision comes whole or not at all. What etcd
-//! promises of a watch (no gap, no change twice) was broken by some versions; whoever relies on it counts the revisions.
+//! Changes arrive in revision order and in etcd's database record format, and a revision is never split. Some etcd
+//! versions drop or repeat watch events, so consumers must check that revisions are consecutive.
 
 use super::error::Call;
 use super::{CallError, Client, Effect, Kind};

@@ -1,7 +1,7 @@
-//! How a client reaches a member: by a Unix socket or TCP, with TLS or without.
+//! The gRPC transport: Unix socket or TCP, with optional TLS.
 //!
-//! The channel connects by itself when it is used and again when it broke, with the TLS settings of that moment, so
-//! that certificates can be exchanged while it lives. It never gives up, and never retries a call.
+//! The channel connects lazily and reconnects indefinitely, each time with the current TLS settings, so certificates
+//! can be rotated. It never retries a call.
 
 use super::error::NotConnected;
 use crate::socket;

@@ -1,7 +1,7 @@
-//! What went wrong with a call, and whether it may have had its effect all the same.
+//! Classifies etcd client errors and whether the call may have taken effect.
 //!
-//! etcd's gRPC codes cannot be trusted: the same refusal comes as `FailedPrecondition` or as `Unknown` by the path it
-//! took. Its messages are stable from 3.4 to 3.7 (`api/v3rpc/rpctypes/error.go`), so they decide.
+//! etcd's gRPC codes are unreliable: one error can arrive as `FailedPrecondition` or `Unknown`, depending on the code
+//! path. Classification uses the messages, which are stable from 3.4 to 3.7 (`api/v3rpc/rpctypes/error.go`).
 
 use std::fmt;
 use std::io;

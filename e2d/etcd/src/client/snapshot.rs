@@ -1,8 +1,8 @@
-//! The stream of a member's database.
+//! Streams a snapshot from a member.
 //!
-//! What comes is a database file of the moment at which the stream began, then 32 bytes of SHA-256 over all before.
-//! They prove the way here and not the server's disk. The server holds a read transaction open for as long as the
-//! stream lives, and its database may grow meanwhile: read on, or drop it.
+//! The stream is the database as of its start, followed by a 32-byte SHA-256. The checksum covers the transfer, not
+//! the server's disk. etcd holds a read transaction until the stream ends, which can grow its database, so keep
+//! reading or drop the stream.
 
 use super::CallError;
 use super::error::Call;

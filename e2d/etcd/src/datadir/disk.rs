@@ -1,9 +1,9 @@
-//! On which disk a folder lies, by the kernel's table of mounts.
+//! Finds the disk that backs a directory, using the mount table.
 //!
-//! The device's node need not be there: a hardened service has a `/dev` of its own, without disks. A device is known by
-//! its numbers, which stand in `/sys` under the kernel's name for it, and in udev's files beside all the names that
-//! links in `/dev` give it. Some file systems, btrfs among them, have numbers of their own; of these the source counts
-//! that was mounted. One that lies on several disks is known by the one that the table names.
+//! The device node may be missing, because a hardened service has a private `/dev`. Devices are therefore compared by
+//! major and minor number, resolved through `/sys` for kernel names and udev's database for symbolic links. For file
+//! systems with synthetic numbers, such as btrfs, the mount source is used. A multi-device file system matches only
+//! the device in the mount table.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_support::mounts::{self, MOUNTINFO, device_numbers};

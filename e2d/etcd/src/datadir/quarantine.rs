@@ -1,11 +1,11 @@
-//! Data set aside, never deleted where it stands.
+//! Quarantines etcd data instead of deleting it.
 //!
-//! [`put_aside`] moves etcd's data into `<data-dir>/e2d/quarantine/<n>-<reason>/` by renames, each of which is durable
-//! before the next; when it was interrupted, doing it again moves what is left into a folder of its own. A log on
-//! another file system stays on that one, beside its folder: never inside, because etcd empties the folder in which
-//! it makes a new log. [`prune`] deletes the oldest, within bounds, and never the newest.
+//! [`put_aside`] moves the data to `<data-dir>/e2d/quarantine/<n>-<reason>/`, making each rename durable before the
+//! next. A retry after an interruption moves the rest to a new directory. A WAL on another file system is quarantined
+//! there, next to the WAL directory, because etcd empties that directory when it creates a WAL. [`prune`] deletes the
+//! oldest entries to stay within limits, and always keeps the newest.
 //!
-//! Whether data may be set aside at all is for the caller to prove.
+//! The caller must establish that quarantining is safe.
 
 use super::home;
 use crate::child::{self, User};

@@ -1,7 +1,7 @@
-//! etcd's raft snapshots: `member/snap/<term>-<index>.snap`.
+//! Reads etcd's raft snapshots, `member/snap/<term>-<index>.snap`.
 //!
-//! Only which one is the newest whole one is read, and who voted then, in constant memory.
-//! Source: `server/etcdserver/api/snap/snapshotter.go`, `snappb/snap.proto`, `raftpb/raft.proto`.
+//! Only the newest intact snapshot's position and voters are extracted, in constant memory. Sources:
+//! `server/etcdserver/api/snap/snapshotter.go`, `snappb/snap.proto`, `raftpb/raft.proto`.
 
 use super::Position;
 use camino::Utf8Path;

@@ -1,10 +1,9 @@
-//! etcd's write-ahead log, read without etcd.
+//! Reads etcd's write-ahead log (WAL) without etcd.
 //!
-//! Every record of every segment is read and its sum is checked against the chain, as etcd does at its start, one
-//! record in memory at a time. A last record that a crash left half written is accepted as etcd accepts it. In one
-//! thing this is stricter than etcd from 3.5 on: there, a length that was damaged in the middle of the newest segment
-//! passes for such a torn end, and everything behind it, acknowledged or not, is cut away without an error. Here it
-//! is damage as soon as intact records stand behind it.
+//! Like etcd on startup, it verifies the CRC chain of every record, one at a time, and accepts a torn final record.
+//! It is stricter in one case: etcd 3.5 and later treat a corrupt length in the middle of the newest segment as a
+//! torn write and silently drop everything after it, even acknowledged entries. This reader reports corruption if
+//! valid records follow.
 //!
 //! Sources: `server/storage/wal/{decoder,repair,wal}.go`, `walpb/record.proto`, `raftpb/raft.proto`, and for the
 //! cluster version `etcdserverpb/raft_internal.proto` and `etcdserver.proto`.

@@ -1,4 +1,4 @@
-//! Arguments that the operator adds to etcd's command line, and the list of those that are not theirs to give.
+//! Parses the operator's extra etcd arguments and rejects flags that e2d manages.
 
 use super::LaunchError;
 use crate::version::{EtcdVersion, Minor};

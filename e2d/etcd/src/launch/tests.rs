@@ -1,4 +1,4 @@
-//! The flags that each version gets, and what is refused before any is made.
+//! Tests the flags for each etcd version and the rejection of invalid configurations.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! The URLs that etcd takes: `http` or `https`, a host and a port, and nothing else.
+//! Validated etcd URLs: `http` or `https`, a host and a port only.
 
 use std::fmt;
 use std::net::IpAddr;

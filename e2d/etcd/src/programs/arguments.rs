@@ -1,4 +1,4 @@
-//! Whether an etcd takes what the operator adds to its arguments.
+//! Checks that etcd accepts the operator's extra arguments.
 
 use super::{ANSWER_WITHIN, Program, cut_short};
 use crate::launch::{Extra, LaunchError};

@@ -1,4 +1,4 @@
-//! The programs as they are installed now.
+//! Tracks the installed etcd binaries across package upgrades.
 
 use super::{ANSWER_WITHIN, ETCD, FindError, Program, RestorePrograms, find_restore, place, version_of};
 use camino::{Utf8Path, Utf8PathBuf};

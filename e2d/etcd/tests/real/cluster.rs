@@ -1,4 +1,4 @@
-//! Several members: formation, leadership, learners, removal, and who hears whom.
+//! Tests multi-member clusters: bootstrap, leadership, learners, removal and failure detection.
 
 use crate::rig::{Cluster, Node, Parts, get, put, until, url};
 use e2d_core::id::MemberId;

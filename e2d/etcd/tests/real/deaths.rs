@@ -1,4 +1,4 @@
-//! What an etcd dies of, and what its data directory shows before.
+//! Tests exit classification and what inspecting the data directory detects beforehand.
 
 use crate::rig::{Node, Parts, get, put, until};
 use e2d_etcd::child::{Cause, Exit};

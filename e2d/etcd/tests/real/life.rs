@@ -1,4 +1,4 @@
-//! One etcd from its start to its end, and what a successor of e2d finds of it.
+//! Tests the etcd process lifecycle, including adoption by a restarted e2d.
 
 use crate::rig::{Node, Parts, get, put, until};
 use e2d_core::time::Moment;

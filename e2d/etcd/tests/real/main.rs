@@ -1,8 +1,8 @@
-//! This crate against real etcd binaries: 3.4, 3.5, 3.6 and 3.7.
+//! Integration tests against real etcd 3.4, 3.5, 3.6 and 3.7.
 //!
-//! They are taken from the folders `etcd-3.4` to `etcd-3.7` in `$E2D_TEST_PARTS`, or else in `~/.cache/e2d/parts`;
-//! a test whose binary is missing fails and says so. Every etcd runs on loopback addresses of this process's own and is
-//! killed when its test ends, however it ends. Data is on a RAM disk and nothing here is about surviving a power cut.
+//! Binaries come from `etcd-3.4` to `etcd-3.7` in `$E2D_TEST_PARTS` (default `~/.cache/e2d/parts`); a missing binary
+//! fails the test with a message. Each etcd uses loopback addresses unique to the test process and is always killed
+//! when its test ends. Data is on a RAM disk, so power loss is not covered.
 
 // Every scenario is one function of the version, run as a test of its own for each.
 macro_rules! on_each_version {

@@ -1,4 +1,4 @@
-//! Backups taken by the stream and restored.
+//! Tests streaming and restoring snapshots.
 
 use crate::rig::{Node, Parts, get, put, url};
 use camino::{Utf8Path, Utf8PathBuf};

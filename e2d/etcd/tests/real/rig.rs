@@ -1,4 +1,4 @@
-//! What the tests stand on: binaries, addresses, data directories, and etcds that never outlive their test.
+//! Test fixtures: binaries, addresses, data directories and etcd processes that exit with their test.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_etcd::child::{self, Child, Exit, SpawnError};

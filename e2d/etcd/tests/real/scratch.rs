@@ -1,4 +1,4 @@
-//! Servers on copies.
+//! Tests temporary etcd servers on copied data.
 
 use crate::rig::{Cluster, Parts, get, put, until};
 use camino::Utf8Path;

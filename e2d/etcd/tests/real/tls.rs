@@ -1,4 +1,4 @@
-//! The open client port under mutual TLS, and settings that change while a client lives.
+//! Tests mutual TLS on the client port and reloading a client's TLS settings.
 
 use crate::rig::{Node, Parts, address, get, put};
 use camino::Utf8Path;

@@ -1,4 +1,4 @@
-//! Real logs, damaged in every way that comes to a random generator's mind.
+//! Tests the WAL reader on randomly corrupted real logs.
 
 use crate::rig::{Node, Parts, put};
 use camino::Utf8Path;

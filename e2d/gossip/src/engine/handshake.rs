@@ -1,9 +1,9 @@
-//! Greeting addresses, answering greetings, and choosing our bump.
+//! The session handshake, and the choice of this process's bump (generation number).
 //!
-//! Asker to answerer: hello (challenge a). Back: reply (echo a, challenge b, the bump to exceed). Back
-//! again: reply (echo b). Then both know that the other is alive now, at the address that it claims.
-//! The bump to exceed is how a restarted process, or a successor on the same address, displaces what
-//! is remembered there at once instead of waiting until that is declared dead.
+//! The initiator sends a hello with challenge a. The responder echoes a and adds challenge b and the bump to exceed.
+//! The initiator echoes b. Each side then knows that the other is live at its claimed address. A higher bump lets a
+//! restarted or replacement process supersede the old one at that address immediately, without waiting for failure
+//! detection.
 
 use super::{Engine, SMALL};
 use crate::contacts::Reason;

@@ -1,4 +1,4 @@
-//! Opening packets, and letting through only what is authentic, meant for this very process, and fresh.
+//! Decrypts packets and drops any that are forged, replayed or addressed to another process.
 
 use super::Engine;
 use crate::counters::Rejection;

@@ -1,9 +1,8 @@
-//! Carrying items: at once by pushing, and surely by comparing.
+//! Disseminates items by push, with anti-entropy to repair losses.
 //!
-//! A new word goes to every live peer of a small cluster. In a large one it goes to a few at random,
-//! and whoever hears it for the first time passes it on to a few others: nearly all have it after a
-//! handful of trips. What was lost is found by comparing with some peer now and then: root; if it
-//! differs, sums per bucket; then heads; then each pushes what the other lacks and pulls what it lacks.
+//! In a small cluster, an update goes to every live peer. In a large one it goes to a few random peers, who forward
+//! it on first receipt, reaching nearly all nodes in a few hops. Anti-entropy periodically compares with one peer:
+//! the root hash, then bucket hashes, then item heads. Each side then pushes and pulls the differences.
 
 use super::Engine;
 use crate::counters::Rejection;

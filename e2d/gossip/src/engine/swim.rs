@@ -1,9 +1,8 @@
-//! Driving foca, and telling the caller what it found.
+//! Drives foca and reports membership changes.
 //!
-//! What is added to foca: a ping is repeated until it is answered or the probe ends, so that loss alone
-//! hardly ever makes a suspect; news of the membership is passed on at once in small clusters; probing
-//! goes on after a renewal even if nobody is heard any more; and the dead are forgotten by the engine's
-//! own rules.
+//! It adds four things to foca. Pings are retried until the probe ends, so packet loss rarely causes suspicion. Small
+//! clusters forward membership updates immediately. Probing continues after an identity renewal even if no peer
+//! responds. Dead peers expire by the engine's rules.
 
 use super::{Engine, SMALL};
 use crate::counters::{Counters, Rejection};

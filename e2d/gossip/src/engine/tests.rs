@@ -1,4 +1,4 @@
-//! What a peer that holds the key, but is broken or ill-willed, can do: nothing that panics or grows.
+//! Tests that a faulty or malicious peer with the key cannot cause a panic or unbounded memory use.
 
 use super::*;
 use crate::keys::MasterSecret;

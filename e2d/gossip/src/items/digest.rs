@@ -1,8 +1,7 @@
-//! A short summary of a store of items, by which two nodes find out what the other lacks.
+//! A digest of the item store, for anti-entropy.
 //!
-//! Each node falls into one of 64 buckets; a bucket's sum is the exclusive or of its heads' hashes,
-//! kept up to date item by item. It is for finding differences among nodes that trust each other, not
-//! for security.
+//! Each node maps to one of 64 buckets. A bucket's hash is the XOR of its item heads' hashes, updated incrementally.
+//! It finds differences between trusted nodes and is not cryptographic.
 
 use super::Head;
 use crate::fnv::Fnv;

@@ -1,4 +1,4 @@
-//! The order of words, against a model that knows the whole history; and the bounds.
+//! Tests item ordering against a model with the full history, and the store's limits.
 
 use super::*;
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! The loop: waits for a packet, a frame, a command or a timer, feeds the engine, does what it says.
+//! The event loop: feeds packets, frames, commands and timers to the engine and applies its output.
 
 use super::view::{Remembered, ShellCounters};
 use super::{Incoming, View, stream};

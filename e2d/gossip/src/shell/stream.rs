@@ -1,7 +1,7 @@
-//! Frames over TCP: one per connection, its length in four bytes before it.
+//! The TCP transport: one frame per connection, with a 4-byte length prefix.
 //!
-//! A stranger can cost us a bounded number of connections, in all and per address, each for a bounded
-//! time and one frame's memory. What is lost here is found again by the engine's comparisons.
+//! Connections are limited in total and per address, and each has a timeout and one frame's memory. Anti-entropy
+//! repairs lost frames.
 
 use crate::packet::MAX_FRAME_BYTES;
 use crate::places::Places;

@@ -1,4 +1,4 @@
-//! What gossip knows at one moment, for callers that look when they have time.
+//! A point-in-time view of gossip state, which callers read at their own pace.
 
 use crate::counters::Counters;
 use crate::engine::Engine;

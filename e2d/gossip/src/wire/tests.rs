@@ -1,4 +1,4 @@
-//! The bytes of version 1, for ever; and what other bytes do.
+//! Golden tests that freeze wire format 1, and tests of invalid input.
 
 use super::*;
 use crate::identity::Peer;

@@ -1,4 +1,4 @@
-//! Random faults, then none: whatever happened, all find one another again and agree on every word.
+//! Tests that membership and items converge after random faults stop.
 
 use crate::world::{World, millis, ring};
 use e2d_core::id::{BootId, NodeId};

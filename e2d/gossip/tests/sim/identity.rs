@@ -1,4 +1,5 @@
-//! Restarts, successors, moves and clones: a new process counts at once (C18), an old one never again.
+//! Tests restarts, replacements, address changes and clones: a new process supersedes the old one immediately and
+//! permanently (C18).
 
 use crate::world::{World, addr, millis, ring};
 use bytes::Bytes;

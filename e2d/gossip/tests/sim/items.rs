@@ -1,4 +1,4 @@
-//! What nodes say about themselves: at once, surely, and never late news over fresh (B7, C12, C13, T11).
+//! Tests that items propagate quickly and reliably, and that stale updates never win (B7, C12, C13, T11).
 
 use crate::world::{World, millis, ring};
 use bytes::Bytes;

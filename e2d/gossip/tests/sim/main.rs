@@ -1,5 +1,5 @@
-//! The engine among its like, in a virtual network: what SWIM, identity, items and sealing promise
-//! together. Nothing here uses a socket or a clock, so every bound on time is on virtual time.
+//! Tests SWIM, identity, items and encryption together on a simulated network. There are no sockets or real clocks,
+//! so all time limits are in virtual time.
 
 mod chaos;
 mod identity;

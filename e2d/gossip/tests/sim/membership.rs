@@ -1,4 +1,4 @@
-//! Who is there: birth, death, freezes, cuts and partitions (T1, T3, S12, S13).
+//! Tests membership under joins, crashes, freezes, link failures and partitions (T1, T3, S12, S13).
 
 use crate::world::{World, addr, millis, quantile};
 use e2d_gossip::{Event, Input, State};

@@ -1,4 +1,4 @@
-//! Questions and answers, to members and to whoever else is at an address.
+//! Tests requests and responses, to members and non-members.
 
 use crate::world::{World, addr, millis, ring};
 use bytes::Bytes;

@@ -1,4 +1,4 @@
-//! Replays, strangers, forgeries and the rotation of keys (S18, S22, D1).
+//! Tests replays, unauthenticated senders, forgeries and key rotation (S18, S22, D1).
 
 use crate::world::{Packet, World, addr, millis, ring};
 use bytes::Bytes;

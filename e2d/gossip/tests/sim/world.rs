@@ -1,7 +1,7 @@
-//! A virtual network of engines in one queue of happenings: latency, loss, cuts, crashes and freezes.
+//! A discrete-event network simulator with latency, loss, link failures, crashes and freezes.
 //!
-//! One seed gives one history. Each process has a clock of its own that starts somewhere else, so
-//! nothing can rest on comparing moments of two of them.
+//! A seed determines the run. Each process has its own clock offset, so no code can rely on comparing times across
+//! processes.
 #![expect(clippy::unwrap_used, reason = "a world that cannot be made fails its test")]
 
 use bytes::Bytes;

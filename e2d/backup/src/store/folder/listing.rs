@@ -1,8 +1,8 @@
-//! Lists a folder tree in the order of its keys, one page at a time.
+//! Lists a directory tree in key order, one page at a time.
 //!
-//! Memory is bounded by the page, not by the folder: of each folder only the first names that can still
-//! matter are kept, and it is read again where that was not enough. A folder that cannot be read is an
-//! error; it is never left out. So is a symbolic link to a folder, since what lies behind it is not known.
+//! Memory is bounded by the page size: only the first candidate names of each directory are kept, and it is reread if
+//! more are needed. An unreadable directory is an error and is never skipped. So is a symbolic link to a directory,
+//! whose contents are unknown.
 
 use super::super::{Entry, Key, LIST_LIMIT, Page, Prefix, Stamp};
 use super::place::{self, Location, Trouble};

@@ -1,8 +1,7 @@
-//! The lock that makes "compare, then replace" one step among all processes that use the folder.
+//! The lock that makes compare-and-swap atomic across processes.
 //!
-//! It is advisory and dies with its holder. Nobody holds it longer than it takes to read one small
-//! object and rename one file; a holder that was stopped in between keeps the others waiting until
-//! their patience is over, and then they say so.
+//! It is advisory, is released when its holder exits, and is held only to read one small object and rename one file.
+//! If the holder is suspended, other writers time out with an error.
 
 use super::place::{State, Trouble};
 use rustix::fs::{AtFlags, FlockOperation, Mode, OFlags};

@@ -1,9 +1,8 @@
-//! Whether the dir is only the empty mount point of a disk or share that is not there.
+//! Detects a store directory whose disk or share is not mounted.
 //!
-//! Such a dir exists and is empty, and would pass for a store that holds nothing (S2). What tells the
-//! two apart is the operator's own `/etc/fstab`: a mount point listed there, at or above the dir, with
-//! nothing mounted on it. A share that is mounted by other means cannot be recognised; where that matters,
-//! name a dir *below* the mount point, which is missing together with the share.
+//! A bare mount point would look like an empty store (S2), so any `/etc/fstab` entry at or above the directory must
+//! be mounted. Shares mounted by other means cannot be detected. For those, use a directory *below* the mount point,
+//! which disappears with the share.
 
 use camino::Utf8Path;
 use e2d_support::mounts::{self, MOUNTINFO, Mount};

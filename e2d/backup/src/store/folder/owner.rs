@@ -1,8 +1,8 @@
-//! Whose the parts of the folder are.
+//! Ownership of new files in the store directory.
 //!
-//! The folder belongs to the user that e2d runs as, and people run verbs as root. What root makes there would
-//! be root's alone, by its mode, and the daemon could neither read nor lock it. So root gives all that it makes to
-//! the owner of the folder. Everybody else can make things only as himself. What lies there already is left as it is.
+//! The directory belongs to e2d's user, but operators run commands as root. The daemon could neither read nor lock
+//! root's private files, so root chowns what it creates to the directory's owner. Other users cannot change
+//! ownership. Existing files are not changed.
 
 use rustix::fs::{Gid, Uid};
 use rustix::io::Errno;

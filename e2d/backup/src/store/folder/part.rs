@@ -1,8 +1,7 @@
-//! Objects on their way into the folder, and out of it.
+//! Stages, commits and removes object files.
 //!
-//! The order of every write: a file of its own in the state folder, its content, `fsync`, the one step
-//! that gives it its name, `fsync` of the folder that holds the name. The file is locked while its writer
-//! lives, so that [`sweep`] can tell what a dead one left behind.
+//! A write creates a unique file in the state directory, fills and fsyncs it, names it atomically, and fsyncs the
+//! target directory. The writer locks the file, so [`sweep`] can recognize files left by a crashed writer.
 
 use super::super::{Key, Version};
 use super::lock;

@@ -1,4 +1,4 @@
-//! Where the folder is, how its parts are opened, and what the system's errors mean.
+//! Opens the store directory and its entries, and classifies OS errors.
 
 use super::super::{Key, StoreError, Version};
 use super::mount::MountTables;

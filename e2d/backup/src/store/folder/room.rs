@@ -1,5 +1,5 @@
-//! What fills a store leaves a reserve to others ([`crate::room`]): that of a single node lies on etcd's own disk, unless it was told another place. All else
-//! that lies there is small, and no cluster does without it.
+//! Enforces the disk reserve ([`crate::room`]), since a single node stores backups on etcd's disk by default. Objects
+//! other than backup data are exempt: they are small and the cluster needs them.
 
 use super::super::Key;
 use super::place::Trouble;

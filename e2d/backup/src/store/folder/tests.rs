@@ -1,4 +1,4 @@
-//! What the folder adds to the contract: missing folders, faults of the system, links, crashes.
+//! Directory store tests beyond the conformance suite: missing directories, OS errors, links and crashes.
 
 use super::super::{Condition, Disposition, Key, Prefix, Store, StoreError};
 use super::place::STATE_FOLDER;

@@ -1,7 +1,8 @@
-//! One segment of the log: frames, padding, sums, and what a crash does to the last frame.
+//! Parses one WAL segment: framing, padding, CRCs and torn writes.
 //!
-//! A frame is a length of eight bytes, little-endian, whose top byte holds the padding if its highest bit is set, then
-//! a protobuf `Record`, then zeros up to a multiple of eight. Segments are preallocated: a length of zero is the end.
+//! A frame is an 8-byte little-endian length, a protobuf `Record`, and zero padding to a multiple of 8. If the
+//! length's highest bit is set, its top byte holds the padding size. Segments are preallocated, so a zero length
+//! marks the end.
 
 use camino::Utf8Path;
 use prost::Message;

@@ -1,4 +1,4 @@
-//! The reader of the log against logs made for it: whole, torn, damaged, hostile.
+//! Tests the WAL reader on synthetic logs: intact, torn, corrupt and malicious.
 
 use super::segment::Record;
 use super::*;
