@@ -1,17 +1,16 @@
-//! The admin API: its messages, its servers on the local socket and on TCP, its client.
+//! The gRPC admin API: its messages, its Unix socket and TCP servers, and its client.
 //!
-//! The messages of `proto/admin.proto` are the only picture of a node that is shown to anybody: the
-//! verbs of the command line render them, and their JSON is these messages.
+//! The messages in `proto/admin.proto` are the only external view of a node. The CLI renders them as text or JSON.
 
 mod client;
-mod desk;
 pub mod order;
 mod server;
+mod service;
 pub(crate) mod tcp;
 
 pub use client::{AskError, connect, connect_patiently};
-pub use desk::Desk;
 pub use server::{ServeError, serve};
+pub use service::{Desk, reason};
 
 /// The generated messages.
 #[expect(clippy::pedantic, reason = "generated from proto/admin.proto, documented there")]

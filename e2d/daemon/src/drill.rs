@@ -1,12 +1,12 @@
-//! A drill: a backup is restored for practice, as a node would do it, and what a server on it holds is compared with the cluster.
+//! Restore drills: restore a backup, start a temporary etcd on it, and compare its keyspace hash with the cluster's.
 //!
-//! Digests of a keyspace can be compared where history was compacted alike. So the cluster is asked first, at the revision to which the backup leads:
-//! what it compacts meanwhile does not matter, and the server on the backup is compacted as far as the cluster was.
+//! Hashes are comparable only at the same compaction revision. The cluster is therefore hashed first, at the backup's
+//! revision, and the temporary etcd is compacted to match.
 //!
-//! What fails for want of room, of a program or of the store says nothing of the backup, and is no result.
+//! A drill that fails because of disk space, a missing binary or a store outage is inconclusive, and is not recorded.
 
 use crate::restore::{Backup, BackupError, alone, milliseconds};
-use crate::run::chain;
+use crate::run::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::archive::{DrillResult, Took};
 use e2d_core::id::Revision;
@@ -15,6 +15,7 @@ use e2d_etcd::durable;
 use e2d_etcd::programs::{Program, RestorePrograms};
 use e2d_etcd::restore::RestoreError;
 use e2d_etcd::scratch::{Scratch, ScratchError};
+use e2d_support::error::chain;
 use rustix::fs::FlockOperation;
 use std::fs::File;
 use std::io;
@@ -33,23 +34,21 @@ const OF_THE_MACHINE: [&str; 4] = ["no space left", "quota exceeded", "cannot al
 /// Why there is no result. It says nothing of the backup.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DrillError {
-    #[error("another backup is being restored for practice on this machine")]
+    #[error("another restore drill is already running on this machine")]
     Busy,
-    #[error("{folder} cannot be used")]
+    #[error("failed to prepare {folder}")]
     Folder { folder: Utf8PathBuf, source: io::Error },
-    #[error("the backup could not be restored")]
+    #[error("failed to restore the backup")]
     Restore(#[source] Box<BackupError>),
-    #[error("no server could be started on the restored data")]
+    #[error("failed to start etcd on the restored data")]
     Start(#[source] ScratchError),
-    #[error("what the cluster holds at revision {revision} cannot be had")]
+    #[error("failed to hash the cluster's keyspace at revision {revision}")]
     Cluster { revision: Revision, source: CallError },
-    #[error("what the backup holds cannot be had")]
+    #[error("failed to hash the restored keyspace")]
     Ask(#[from] CallError),
-    #[error("the cluster runs etcd {cluster}, and {here} is installed here: their digests cannot be compared")]
+    #[error("cannot compare hashes: the cluster runs etcd {cluster}, but {here} is installed here")]
     Version { cluster: String, here: String },
-    #[error(
-        "the backup was compacted up to revision {backup}, and the cluster up to {cluster}: they cannot be compared"
-    )]
+    #[error("cannot compare hashes: the backup is compacted to revision {backup}, the cluster to {cluster}")]
     Compaction { backup: Revision, cluster: Revision },
 }
 
@@ -86,7 +85,12 @@ impl Drop for Folder {
         if durable::remove_tree(&self.path).is_err()
             && let Err(error) = durable::remove_tree(&self.path)
         {
-            tracing::warn!(folder = %self.path, %error, "a copy of the database is left for the next start to remove");
+            tracing::warn!(
+                folder = %self.path,
+                %error,
+                reason = %Code::CleanupFailed,
+                "failed to delete the drill's copy of the database; will retry at the next start"
+            );
         }
     }
 }
@@ -148,9 +152,7 @@ pub(crate) async fn drill(
     server.end().await;
     Ok(if differs {
         let revision = backup.revision;
-        DrillResult::Failed {
-            reason: format!("restored to revision {revision}, it holds something else than the cluster did"),
-        }
+        DrillResult::Failed { reason: format!("the restored data differs from the cluster at revision {revision}") }
     } else {
         DrillResult::Equal(took)
     })

@@ -1,6 +1,6 @@
-//! Backups of the program before e2d, and of `etcdctl`: found where somebody keeps them, and made archives of ours.
+//! Finds backups made by Go e2d or `etcdctl`, and imports them as snapshots.
 //!
-//! Both the verb and the daemon do it this way. Whether it may be done is decided elsewhere.
+//! Shared by the CLI and the daemon. Callers decide whether an import is safe.
 
 use crate::config::store::{self, StoreUrl};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -19,19 +19,19 @@ use tokio::io::AsyncRead;
 /// Why there is no archive of a backup. What was there before is as it was.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ImportError {
-    #[error("{text:?} names no file, folder or bucket: {reason}")]
+    #[error("{text:?} is not a valid file, directory or bucket: {reason}")]
     Place { text: String, reason: String },
-    #[error("no store of backups is configured")]
+    #[error("no backup store is configured")]
     NoStore,
     #[error(transparent)]
     Find(#[from] FindError),
-    #[error("{path} cannot be opened")]
+    #[error("failed to open {path}")]
     File { path: Utf8PathBuf, source: io::Error },
-    #[error("{name} is encrypted, and its key cannot be used")]
+    #[error("{name} is encrypted, and the CA key failed to load")]
     Key { name: String, source: SecretError },
-    #[error("{name} cannot be imported")]
+    #[error("failed to import {name}")]
     Read { name: String, source: OldError },
-    #[error("{name} cannot be made an archive")]
+    #[error("failed to upload {name} as a snapshot")]
     Write { name: String, source: WriteError },
 }
 

@@ -1,4 +1,4 @@
-//! From a backup to a member's data directory: for a node, for a folder, and for practice alike.
+//! Restores a snapshot and its deltas into a data directory, for the daemon, `e2d restore` and restore drills.
 
 use camino::Utf8Path;
 use e2d_backup::archive::{Archive, FetchError, Took, fetch_for_now};
@@ -35,16 +35,16 @@ pub(crate) struct Backup<'a> {
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BackupError {
     /// The archive.
-    #[error("it could not be brought back")]
+    #[error("failed to download the snapshot")]
     Fetch(#[from] FetchError),
     /// The changes.
-    #[error("what was recorded after it could not be added")]
+    #[error("failed to replay deltas")]
     Replay(#[from] ReplayError),
     /// The data directory.
     #[error(transparent)]
     Restore(#[from] RestoreError),
     /// The file between them: a plain copy of the database may be left.
-    #[error("the database between store and data directory cannot be removed")]
+    #[error("failed to delete the temporary database")]
     File(#[source] io::Error),
 }
 

@@ -1,178 +1,175 @@
-//! `e2d run`: the shell around the pure core.
+//! `e2d run`: the I/O runtime around the pure core.
 //!
-//! Observers turn the outside into facts, one task (`mind`) takes them in and plans, and the hands
-//! (`act`) carry out one act at a time on each of the plan's tracks, then report. What must not be
-//! forgotten is durable before the act that it justifies; after each act the world is observed anew.
+//! The tasks in `observe` send events to the reconciler. `reconcile` applies them to the world and asks the core for a
+//! plan. `apply` runs one action at a time on each of the plan's tracks, and reports the outcome as an event. State
+//! that justifies an action is persisted before the action starts.
 
-mod agree;
 mod apply;
-mod bucket_rules;
-mod cloud;
-pub(crate) mod context;
+pub(crate) mod code;
+mod context;
+mod convert;
 mod delta_writer;
-pub(crate) mod describe;
 #[cfg(feature = "ec2")]
 mod ec2;
 mod event;
-pub(crate) mod files;
 mod gossip;
 pub(crate) mod journal;
 pub(crate) mod keys;
-pub(crate) mod mount;
 mod observe;
-mod pace;
 mod reconcile;
 mod signals;
-
-pub(crate) use describe::chain;
 
 use crate::admin;
 use crate::admin::order::{Denial, Order};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::{Config, MetricsTransport, Network};
+use crate::disk::{files, mount};
 use crate::http;
+use code::Code;
 use context::Context;
 use e2d_core::operator::Will;
 use event::Event;
-use reconcile::{Ending, Reconciler};
+use observe::bucket_rules;
+use reconcile::{LoopExit, Reconciler};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::task::TaskTracker;
 
-/// How many facts may wait for the mind. Observers wait when it is full; nothing is lost.
-const FACTS: usize = 64;
+/// Capacity of the event queue. Senders wait when it is full, so no event is dropped.
+const EVENT_QUEUE: usize = 64;
 
-/// How many orders of operators may wait for the mind.
-const ORDERS: usize = 4;
+/// Capacity of the operator request queue.
+const REQUEST_QUEUE: usize = 4;
 
-/// Runs one node until it is told to stop, or may not go on.
+/// Runs one node until it is stopped or hits a fatal error.
 pub fn run(config: Config) -> Result<(), Failure> {
-    let signals = signals::Signals::listen().map_err(|error| Failure::advise(error, "signals cannot be received"))?;
-    // One worker: nothing here computes for long, what waits for a disk has threads of its own, and two would wake each
-    // other for every packet.
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(1)
-        .enable_all()
-        .build()
-        .map_err(|error| Failure::advise(error, "the system refuses threads: look at its limits"))?;
-    // On a worker, like all that it speaks with: a wake-up from one thread to another costs more than most of what is done.
-    let ending = runtime.block_on(async { tokio::spawn(serve(config, signals.clone())).await });
-    let ending = ending.unwrap_or_else(|broken| Err(Failure::failed(broken)));
-    if let Ok(After::Again) = ending {
-        runtime.shutdown_timeout(THREADS_END_WITHIN);
-        return Err(again(&signals));
+    let signals = signals::Signals::listen().map_err(|error| {
+        Failure::advise(error, "e2d could not install its signal handlers").reason(Code::InternalError)
+    })?;
+    // One worker is enough: nothing here is CPU-bound, and disk I/O runs on blocking threads. Two workers would wake
+    // each other for every packet.
+    let runtime =
+        tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().map_err(|error| {
+            Failure::advise(error, "check the limits on threads and open files").reason(Code::InternalError)
+        })?;
+    // Run on the worker, with the other tasks: a cross-thread wake-up costs more than handling most events.
+    let result = runtime.block_on(async { tokio::spawn(serve(config, signals.clone())).await });
+    let result = result.unwrap_or_else(|panic| Err(Failure::failed(panic).reason(Code::InternalError)));
+    if let Ok(After::Reexec) = result {
+        runtime.shutdown_timeout(THREAD_EXIT_TIMEOUT);
+        return Err(reexec(&signals).reason(Code::ReexecFailed));
     }
-    // A thread that a store or a resolver holds up is not waited for.
+    // Don't wait for threads that are blocked on the backup store or on DNS.
     runtime.shutdown_background();
-    ending.map(drop)
+    result.map(drop)
 }
 
-/// How long the threads of a run may take to end before the program is executed again, which ends them as well.
-const THREADS_END_WITHIN: Duration = Duration::from_secs(1);
+/// How long to wait for threads before a re-exec, which kills any that remain.
+const THREAD_EXIT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// What follows a run.
+/// What the process does after the reconciler returns.
 enum After {
-    /// The process ends.
-    End,
-    /// It executes its own program again; etcd runs on, and the new run adopts it.
-    Again,
+    /// Exit.
+    Exit,
+    /// Re-exec the binary. etcd keeps running, and the new process adopts it.
+    Reexec,
 }
 
-/// Executes this program again, with the same arguments: the new version of it, if it was replaced.
+/// Re-executes e2d with the same arguments, picking up a replaced binary.
 /// Returns only if that fails.
-fn again(signals: &signals::Signals) -> Failure {
+fn reexec(signals: &signals::Signals) -> Failure {
     use std::os::unix::process::CommandExt as _;
     let program = match std::env::current_exe() {
-        // So the kernel names a program that was replaced while it ran.
+        // The kernel adds this suffix if the binary was replaced while running.
         Ok(path) => match path.to_string_lossy().strip_suffix(" (deleted)") {
             Some(replaced) => std::path::PathBuf::from(replaced),
             None => path,
         },
-        Err(error) => return Failure::advise(error, "start e2d again: etcd runs on"),
+        Err(error) => return Failure::advise(error, "etcd is still running; start e2d again to adopt it"),
     };
-    tracing::info!(program = %program.display(), "executing the program again, etcd runs on");
+    tracing::info!(program = %program.display(), "re-executing e2d; etcd keeps running");
     signals.keep();
     let error = std::process::Command::new(program).args(std::env::args_os().skip(1)).exec();
-    Failure::advise(error, "start e2d again: etcd runs on")
+    Failure::advise(error, "etcd is still running; start e2d again to adopt it")
 }
 
 async fn serve(config: Config, signals: signals::Signals) -> Result<After, Failure> {
-    let (facts, mut inbox) = mpsc::channel(FACTS);
+    let (events, mut inbox) = mpsc::channel(EVENT_QUEUE);
     let tasks = TaskTracker::new();
-    // From here on no signal is lost: one that comes before the mind lives is the first thing that it learns.
-    tasks.spawn(signals::forward(signals, facts.clone()));
-    if let Some(told) = wait_for_disk(&config, &mut inbox).await {
-        return Ok(told);
+    // Signals that arrive during startup are queued for the reconciler.
+    tasks.spawn(signals::forward(signals, events.clone()));
+    if let Some(after) = wait_for_disk(&config, &mut inbox).await {
+        return Ok(after);
     }
     let context = Arc::new(Context::prepare(config).await?);
     let files = files::load(&context.home).map_err(|error| {
         let exit = if error.may_pass() { Exit::TryAgain } else { Exit::BadConfiguration };
-        Failure::with_hint(exit, error, FILES_HINT)
+        Failure::with_hint(exit, error, FILES_HINT).reason(Code::StateFileUnreadable)
     })?;
-    let hands = apply::Executor::take_up(context.clone(), facts.clone(), tasks.clone())
-        .map_err(|error| Failure::advise(error, "see whether another e2d or etcd uses the data directory"))?;
-    if hands.child().is_none() {
-        find_room(&context.config.network).await?;
+    let executor = apply::Executor::new(context.clone(), events.clone(), tasks.clone()).map_err(|error| {
+        Failure::advise(error, "check whether another e2d or etcd is using the data directory")
+            .reason(Code::EtcdAdoptionFailed)
+    })?;
+    if executor.child().is_none() {
+        check_ports(&context.config.network).await?;
     }
-    let looks = observe::start(&context, &hands, &facts, &tasks);
-    let (picture, shown) = watch::channel(Arc::default());
-    let (orders, ordered) = mpsc::channel(ORDERS);
-    tasks.spawn(forward(context.clone(), ordered, facts.clone()));
+    let observers = observe::start(&context, &executor, &events, &tasks);
+    let (picture, published) = watch::channel(Arc::default());
+    let (requests, incoming) = mpsc::channel(REQUEST_QUEUE);
+    tasks.spawn(forward(context.clone(), incoming, events.clone()));
     tasks.spawn(bucket_rules::watch(context.clone()));
-    let desk = admin::Desk { picture: shown, orders };
-    let doors = open(&context, desk).await?;
-    tasks.spawn(keys::follow(context.clone(), facts.clone()));
-    let talk = gossip::GossipHandle::new(context.clone(), facts.clone(), tasks.clone());
-    let mind = Reconciler::new(context, files, hands, looks, talk, picture);
-    let ending = mind.live(inbox).await;
-    doors.iter().for_each(JoinHandle::abort);
+    let desk = admin::Desk { picture: published, orders: requests };
+    let listeners = listen(&context, desk).await?;
+    tasks.spawn(keys::watch_files(context.clone(), events.clone()));
+    let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone());
+    let reconciler = Reconciler::new(context, files, executor, observers, gossip, picture);
+    let result = reconciler.run(inbox).await;
+    listeners.iter().for_each(JoinHandle::abort);
     tasks.close();
-    match ending {
-        Ending::Stopped => Ok(After::End),
-        Ending::Again => Ok(After::Again),
-        Ending::Deaf(error) => {
-            Err(Failure::with_hint(Exit::TryAgain, error, "name another --gossip-addr, or free this one"))
-        }
-        Ending::Refused(why) => {
-            let hint = why.hint();
-            Err(Failure::with_hint(Exit::BadConfiguration, why, hint))
+    match result {
+        LoopExit::Stopped => Ok(After::Exit),
+        LoopExit::Reexec => Ok(After::Reexec),
+        LoopExit::GossipFailed(error) => Err(listen_failed(error, "--gossip-addr")),
+        LoopExit::Refused(why) => {
+            let (hint, code) = (why.hint(), why.0.code());
+            Err(Failure::with_hint(Exit::BadConfiguration, why, hint).reason(code))
         }
     }
 }
 
-/// Waits for the data disk, or until the process is told to end: nothing of ours can run without that disk.
+/// Waits for the data disk. Returns `Some` if a signal to exit or re-exec arrives first.
 async fn wait_for_disk(config: &Config, inbox: &mut mpsc::Receiver<Event>) -> Option<After> {
-    let told = async {
+    let signalled = async {
         loop {
             match inbox.recv().await {
-                Some(Event::Stop) | None => return After::End,
-                Some(Event::Again) => return After::Again,
-                // Nothing was read yet that could be read again.
+                Some(Event::Stop) | None => return After::Exit,
+                Some(Event::Reexec) => return After::Reexec,
+                // There is nothing to reload yet.
                 Some(_) => {}
             }
         }
     };
     tokio::select! {
         () = mount::wait(&config.site) => None,
-        after = told => Some(after),
+        after = signalled => Some(after),
     }
 }
 
-/// How long an etcd that was killed may take to end: its memory is given back first.
-const ENDS_WITHIN: Duration = Duration::from_secs(5);
+/// How long a killed etcd may hold its ports: the kernel frees its memory first.
+const PORT_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Sees that etcd will find its addresses free: it would say so itself only when all else is decided.
-async fn find_room(network: &Network) -> Result<(), Failure> {
-    let end = Instant::now() + ENDS_WITHIN;
+/// Checks that etcd's ports are free. etcd would only report a conflict after the node has joined or bootstrapped.
+async fn check_ports(network: &Network) -> Result<(), Failure> {
+    let end = Instant::now() + PORT_TIMEOUT;
     let clients = network.client_listen().into_iter().map(|address| (address, "--client-addr"));
     for (address, flag) in clients.chain([(network.peer(), "--peer-addr")]) {
         while let Err(error) = http::listen(address).await {
             if Instant::now() >= end {
                 let hint =
-                    format!("is another etcd running, or the address not this machine's? else name another {flag}");
-                return Err(Failure::with_hint(Exit::TryAgain, error, hint));
+                    format!("check that no other etcd is running and that the address is local, or change {flag}");
+                return Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::ListenFailed));
             }
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
@@ -180,39 +177,48 @@ async fn find_room(network: &Network) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Serves everybody who may ask: the socket, metrics, and with keys the admin API.
-async fn open(context: &Context, desk: admin::Desk) -> Result<Vec<JoinHandle<()>>, Failure> {
+/// Starts the listeners: the admin socket, metrics, and the TCP admin API if TLS is configured.
+async fn listen(context: &Context, desk: admin::Desk) -> Result<Vec<JoinHandle<()>>, Failure> {
     let network = &context.config.network;
-    let taken = |what: &'static str| move |error| Failure::with_hint(Exit::TryAgain, error, what);
-    let unfit = |error: rustls::Error| Failure::with_hint(Exit::BadConfiguration, error, "see `e2d pki inspect`");
+    let invalid = |error: rustls::Error| {
+        Failure::with_hint(Exit::BadConfiguration, error, "check the files with `e2d pki inspect`")
+            .reason(Code::CertificateInvalid)
+    };
     let acceptor =
-        |http2: bool| context.certificates.as_ref().map(|all| all.acceptor(http2)).transpose().map_err(unfit);
-    let socket = admin::serve(&context.config.site.socket(), desk.clone())
-        .await
-        .map_err(|error| Failure::with_hint(Exit::TryAgain, error, "is another e2d running on this data directory?"))?;
-    let metrics =
-        http::listen(network.metrics()).await.map_err(taken("name another --metrics-addr, or free this one"))?;
+        |http2: bool| context.certificates.as_ref().map(|all| all.acceptor(http2)).transpose().map_err(invalid);
+    let socket = admin::serve(&context.config.site.socket(), desk.clone()).await.map_err(|error| {
+        Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
+            .reason(Code::ListenFailed)
+    })?;
+    let metrics = http::listen(network.metrics()).await.map_err(|error| listen_failed(error, "--metrics-addr"))?;
     let tls = acceptor(false)?.filter(|_| network.metrics_transport() == MetricsTransport::MutualTls);
-    let shown = http::Shown { picture: desk.picture.clone(), data_dir: context.config.site.data_dir.clone() };
-    let mut doors = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, shown))];
+    let published = http::Shown { picture: desk.picture.clone(), data_dir: context.config.site.data_dir.clone() };
+    let mut listeners = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, published))];
     if let Some(tls) = acceptor(true)? {
-        let admin =
-            http::listen(network.admin()).await.map_err(taken("name another --admin-addr, or free this one"))?;
-        doors.push(tokio::spawn(admin::tcp::serve(admin, tls, desk)));
+        let admin = http::listen(network.admin()).await.map_err(|error| listen_failed(error, "--admin-addr"))?;
+        listeners.push(tokio::spawn(admin::tcp::serve(admin, tls, desk)));
     }
-    Ok(doors)
+    Ok(listeners)
 }
 
-const FILES_HINT: &str = "e2d's own files lie in e2d/ in the data directory; a newer e2d reads newer ones";
+fn listen_failed(error: impl std::error::Error + Send + Sync + 'static, flag: &str) -> Failure {
+    Failure::with_hint(Exit::TryAgain, error, format!("free the port, or change {flag}")).reason(Code::ListenFailed)
+}
 
-/// Passes orders on to the mind.
-async fn forward(context: Arc<Context>, mut orders: mpsc::Receiver<admin::order::Request>, facts: mpsc::Sender<Event>) {
-    while let Some(request) = orders.recv().await {
+const FILES_HINT: &str = "state files are in e2d/ in the data directory; if a newer e2d wrote them, upgrade e2d";
+
+/// Forwards operator requests to the reconciler, checking the bucket's lifecycle rules before a pause.
+async fn forward(
+    context: Arc<Context>,
+    mut requests: mpsc::Receiver<admin::order::Request>,
+    events: mpsc::Sender<Event>,
+) {
+    while let Some(request) = requests.recv().await {
         if matches!(request.order, Order::End { will: Will::Pause, force: false, .. })
             && let Some(why) = bucket_rules::veto_pause(&context).await
         {
-            let _ = request.answer.send(Err(Denial::Refused(why)));
-        } else if facts.send(Event::Order(request)).await.is_err() {
+            let _ = request.answer.send(Err(Denial::Refused(why).with_reason(Code::LifecycleRuleDangerous)));
+        } else if events.send(Event::Request(request)).await.is_err() {
             return;
         }
     }

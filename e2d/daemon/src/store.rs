@@ -1,19 +1,22 @@
-//! Opens the store that a configuration names, and what its archives are encrypted with.
+//! Opens the configured backup store and its encryption keys, and converts its results for the core.
 
 use crate::config::store::StoreUrl;
 use crate::config::{KeyKind, Site};
 use e2d_aws::{Bucket, KmsKey, S3Store};
+use e2d_backup::catalogue::{Contents, Listed};
 use e2d_backup::keys::{FileKey, Keys, MasterKey, MasterKeyError, Passphrase};
-use e2d_backup::store::{Base, FolderStore, Store};
+use e2d_backup::store::{Base, FolderStore, Store, StoreError};
+use e2d_core::observe::{ArchiveSeen, Trouble};
 use e2d_pki::gossip::{SecretError, load_material, load_passphrase};
+use e2d_support::error::chain;
 use std::io;
 use std::sync::Arc;
 
-/// The store of a site, for whoever looks at what is there: a folder that is missing stays missing. `None` if it has none.
+/// Opens the backup store without creating its directory. Returns `None` if none is configured.
 ///
 /// # Errors
 ///
-/// The folder is named relative to a working folder that is gone.
+/// The path is relative, and the working directory no longer exists.
 pub(crate) fn open(site: &Site) -> io::Result<Option<Arc<dyn Store>>> {
     Ok(match &site.store {
         StoreUrl::None => None,
@@ -27,18 +30,18 @@ pub(crate) fn bucket(site: &Site, name: &Bucket) -> S3Store {
     S3Store::new(name.clone(), site.aws.clone()).with_sse(site.sse.clone())
 }
 
-/// Why a key of archives cannot be used. Nothing was changed.
+/// Why a backup encryption key cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeysError {
     /// The file.
     #[error(transparent)]
     File(#[from] SecretError),
     /// The passphrase.
-    #[error("the passphrase of backups cannot be used")]
+    #[error("invalid backup passphrase")]
     Passphrase(#[from] MasterKeyError),
 }
 
-/// Reads the master keys of archives.
+/// Loads the master keys for backup encryption.
 pub(crate) fn keys(site: &Site) -> Result<Keys, KeysError> {
     let said = &site.archive_keys;
     let mut masters: Vec<(KeyKind, Arc<dyn MasterKey>)> = Vec::new();
@@ -55,4 +58,35 @@ pub(crate) fn keys(site: &Site) -> Result<Keys, KeysError> {
     masters.sort_by_key(|(kind, _)| said.by.is_some() && said.by != Some(*kind));
     let keys = Keys::new(masters.into_iter().map(|(_, master)| master).collect());
     Ok(if said.encrypts { keys } else { keys.only_to_open() })
+}
+
+/// Classifies a store error for the core.
+pub(crate) fn trouble(error: &StoreError) -> Trouble {
+    let text = chain(error);
+    match error {
+        StoreError::Denied { .. } => Trouble::Denied(text),
+        StoreError::Malformed { .. } | StoreError::TooLarge { .. } => Trouble::Malformed(text),
+        _ => Trouble::Unreachable(text),
+    }
+}
+
+/// Converts a listing of snapshots for the core.
+pub(crate) fn archives(contents: &Contents) -> Vec<ArchiveSeen> {
+    let seen = |listed: &Listed| {
+        let manifest = &listed.archive.manifest;
+        ArchiveSeen {
+            id: listed.archive.id,
+            lineage: manifest.lineage,
+            epoch: manifest.epoch,
+            revision: listed.revision(),
+            reaches: contents.reaches(listed),
+            term: manifest.raft_term,
+            index: manifest.raft_index,
+            node: manifest.node_id,
+            verified: listed.verified.is_some(),
+            size_bytes: manifest.plain.size_bytes,
+            sealed: manifest.sealed,
+        }
+    };
+    contents.archives.iter().map(seen).collect()
 }

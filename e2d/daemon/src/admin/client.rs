@@ -1,4 +1,4 @@
-//! The client of the local socket.
+//! The client for the admin socket.
 
 use super::v1::admin_client::AdminClient;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -7,46 +7,46 @@ use std::time::Duration;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
-/// How long a daemon may take to answer.
+/// The timeout for connecting, and for read-only calls.
 const WITHIN: Duration = Duration::from_secs(10);
 
-/// Why the daemon did not answer. Nothing was changed.
+/// Why a call to the daemon failed.
 #[derive(Debug, thiserror::Error)]
 pub enum AskError {
-    /// Nobody listens.
-    #[error("no daemon answers on {socket}")]
+    /// Nothing is listening on the socket.
+    #[error("cannot connect to the daemon at {socket}")]
     Down {
         /// The socket.
         socket: Utf8PathBuf,
-        /// What the system said.
+        /// The OS error.
         source: io::Error,
     },
-    /// It listens, and does not speak.
-    #[error("the daemon on {socket} cannot be talked to")]
+    /// The socket is open, but the gRPC connection failed.
+    #[error("the gRPC connection to the daemon at {socket} failed")]
     Broken {
         /// The socket.
         socket: Utf8PathBuf,
-        /// What went wrong.
+        /// The transport error.
         source: tonic::transport::Error,
     },
-    /// It answered that it would not.
-    #[error("the daemon refused")]
+    /// The daemon returned an error.
+    #[error("the daemon rejected the request")]
     Refused(#[from] tonic::Status),
 }
 
-/// Connects to the daemon behind a socket, for questions that it answers at once.
+/// Connects to the admin socket, with a timeout on each call.
 pub async fn connect(socket: &Utf8Path) -> Result<AdminClient<Channel>, AskError> {
     reach(socket, Endpoint::from(Uri::from_static("http://e2d")).timeout(WITHIN)).await
 }
 
-/// Connects to the daemon behind a socket, for orders that may take long. The operator's patience is the limit.
+/// Connects to the admin socket without a call timeout, for long-running requests.
 pub async fn connect_patiently(socket: &Utf8Path) -> Result<AdminClient<Channel>, AskError> {
     reach(socket, Endpoint::from(Uri::from_static("http://e2d"))).await
 }
 
 async fn reach(socket: &Utf8Path, endpoint: Endpoint) -> Result<AdminClient<Channel>, AskError> {
     let path = socket.to_owned();
-    // Whether anybody listens is asked first, so that the answer is the system's own word.
+    // Probe first to get the OS error, which tonic would wrap.
     drop(e2d_etcd::socket::connect(&path).await.map_err(|source| AskError::Down { socket: path.clone(), source })?);
     let connector = service_fn(move |_: Uri| {
         let path = path.clone();

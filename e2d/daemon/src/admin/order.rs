@@ -1,97 +1,98 @@
-//! What an operator asks of the node beyond looking: the request on its way to the mind, and what comes back.
+//! Operator requests and their replies, as passed between the admin API and the reconciler.
 
+use e2d_core::code::Code as CoreCode;
 use e2d_core::id::{ArchiveId, Epoch, MemberId, Revision};
 use e2d_core::observe::Defragmented;
 use e2d_core::operator::Will;
 use std::time::Duration;
 use tokio::sync::oneshot;
 
-/// What is asked.
+/// The requested operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// Stop all automatic acts for a while.
+    /// Suspend automatic actions.
     Hold {
-        /// Why.
+        /// The operator's explanation.
         reason: String,
-        /// For how long.
+        /// The duration.
         span: Duration,
     },
-    /// Let them go on.
+    /// Release the hold.
     Release,
-    /// Hand etcd's leadership over.
+    /// Transfer etcd's leadership.
     StepDown,
-    /// Remove a member that is said to be gone.
+    /// Remove a member that the operator declares lost.
     Remove {
-        /// Which.
+        /// The member to remove.
         member: MemberId,
-        /// Only say on what it would rest.
+        /// Only validate the request.
         dry_run: bool,
     },
     /// Defragment a member.
     Defragment(MemberId),
-    /// Take a full archive and verify it.
+    /// Take and verify a snapshot.
     Save,
-    /// End the epoch, or let it go on.
+    /// Pause, resume, recover or restore the cluster.
     End {
-        /// How.
+        /// The operation.
         will: Will,
-        /// Members that are gone for good, by the word of whoever orders it.
+        /// Members that the operator declares permanently lost.
         lost: Vec<MemberId>,
-        /// Only say what would be ordered.
+        /// Only validate the request.
         dry_run: bool,
         /// Pause despite a dangerous lifecycle rule.
         force: bool,
     },
 }
 
-/// One order, who gave it, and where the answer goes.
+/// An operation, its caller and its reply channel.
 #[derive(Debug)]
 pub struct Request {
-    /// What.
+    /// The operation.
     pub order: Order,
-    /// Who, for the decision log.
+    /// The caller, for the decision log.
     pub by: String,
-    /// Where to. Whoever asked may be gone.
+    /// The reply channel. It is closed if the caller has disconnected.
     pub answer: oneshot::Sender<Result<Answer, Denial>>,
 }
 
-/// What came of an order.
+/// The reply to a successful request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// The hold that stands now, or that stood until it was released.
+    /// The new hold, or the one that was released.
     Hold(Option<e2d_core::observe::Hold>),
-    /// Who leads.
+    /// The current leader.
     Leader {
-        /// Whether it leads because of the order.
+        /// Whether this request moved leadership.
         moved: bool,
-        /// Which member.
+        /// The leader's member ID.
         member: MemberId,
         /// Its name.
         name: String,
     },
-    /// The member was removed, or could be.
+    /// The result of a member removal.
     Removal {
-        /// Whether it was.
+        /// `false` for a dry run.
         removed: bool,
-        /// On what it rests.
+        /// The evidence for the removal.
         because: String,
     },
     /// The member was defragmented.
     Defragmented(Defragmented),
-    /// The archive.
+    /// The snapshot was taken and verified.
     Saved(Receipt),
-    /// The order is in the store, or could be.
+    /// The result of a cluster-wide request.
     Ended {
-        /// Whether it is.
+        /// Whether the lineage object was written: `false` for a dry run.
         ordered: bool,
-        /// What, in a sentence.
+        /// A description of the change.
         what: String,
-        /// The lineage object's `seq` with it.
+        /// The `seq` of the lineage object that contains the change.
         seq: u64,
     },
 }
 
-/// What is known of an archive that was taken and verified.
+/// The details of a verified snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
     /// Its digest.
@@ -100,35 +101,57 @@ pub struct Receipt {
     pub name: String,
     /// Its epoch.
     pub epoch: Epoch,
-    /// The revision that was found in it.
+    /// The revision found during verification.
     pub revision: Revision,
-    /// How many keys.
+    /// The number of keys.
     pub keys: u64,
     /// The database's size.
     pub plain_bytes: u64,
-    /// What it takes in the store.
+    /// Its size in the backup store.
     pub stored_bytes: u64,
 }
 
-/// Why an order was not carried out.
+/// Why a request did not succeed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Denial {
-    /// It must not be; nothing was changed.
+    /// A precondition failed. Nothing was changed.
     Refused(String),
-    /// What it names is not there.
+    /// The target does not exist.
     NotFound(String),
-    /// Not now; nothing was changed.
+    /// A retry may succeed. Nothing was changed.
     Later(String),
-    /// It was tried; whether something was changed is in the text.
+    /// The action failed, and may have taken effect.
     Failed(String),
+    /// Another denial, with its reason code.
+    Coded {
+        /// The reason code.
+        reason: String,
+        /// The denial.
+        denial: Box<Self>,
+    },
+}
+
+impl Denial {
+    pub(crate) fn stopping() -> Self {
+        Self::Later("this node is stopping".to_owned()).with_reason(CoreCode::ShuttingDown)
+    }
+
+    pub(crate) fn with_reason(self, code: impl std::fmt::Display) -> Self {
+        Self::Coded { reason: code.to_string(), denial: Box::new(self) }
+    }
+
+    pub(crate) fn reason(&self) -> Option<&str> {
+        if let Self::Coded { reason, .. } = self { Some(reason) } else { None }
+    }
 }
 
 impl std::fmt::Display for Denial {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Refused(why) | Self::NotFound(why) => write!(f, "refused: {why}"),
-            Self::Later(why) => write!(f, "not now: {why}"),
+            Self::Later(why) => write!(f, "temporarily refused: {why}"),
             Self::Failed(why) => write!(f, "failed: {why}"),
+            Self::Coded { denial, .. } => write!(f, "{denial}"),
         }
     }
 }

@@ -1,32 +1,33 @@
-//! The server on the local socket.
+//! Serves the admin API on the Unix socket.
 
-use super::desk::Desk;
+use super::service::Desk;
 use super::v1::admin_server::AdminServer;
+use crate::run::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use tokio::net::UnixListener;
 use tokio_stream::wrappers::UnixListenerStream;
 
-/// Why the socket is not served. Nothing else was changed.
+/// Why the socket could not be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum ServeError {
-    /// Somebody serves it already.
-    #[error("another e2d serves {0}")]
+    /// Another process is listening on it.
+    #[error("another e2d is already listening on {0}")]
     Taken(Utf8PathBuf),
-    /// It cannot be made.
-    #[error("the socket {path} cannot be made")]
+    /// Binding failed.
+    #[error("failed to create the socket {path}")]
     Bind {
         /// The socket.
         path: Utf8PathBuf,
-        /// What the system said.
+        /// The OS error.
         source: io::Error,
     },
 }
 
-/// Takes the socket (mode 0600) and returns the server on it, which ends when it is dropped.
+/// Binds the socket with mode 0600, and returns a server that runs until it is dropped.
 ///
-/// A socket that nobody serves any more is replaced.
+/// A stale socket is replaced.
 pub async fn serve(path: &Utf8Path, desk: Desk) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
     if e2d_etcd::socket::connect(path).await.is_ok() {
         return Err(ServeError::Taken(path.to_owned()));
@@ -38,12 +39,12 @@ pub async fn serve(path: &Utf8Path, desk: Desk) -> Result<impl Future<Output = (
     let server = tonic::transport::Server::builder().add_service(AdminServer::new(desk));
     Ok(async move {
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {
-            tracing::error!(%error, "the local socket is not served any more");
+            tracing::error!(%error, reason = %Code::AdminApiFailed, "admin socket server failed");
         }
     })
 }
 
-/// Binds a socket, however long its path is: the folder is reached by its descriptor.
+/// Binds through the directory's file descriptor, to avoid the length limit on socket paths.
 fn bind(path: &Utf8Path) -> io::Result<UnixListener> {
     let (Some(folder), Some(name)) = (path.parent(), path.file_name()) else {
         return Err(io::ErrorKind::InvalidInput.into());

@@ -1,10 +1,10 @@
-//! The server on TCP: mutual TLS, and the role that the caller's certificate gives.
+//! Serves the admin API over mutual TLS. The client certificate determines the caller's role.
 //!
-//! Each handshake is a task of its own with a deadline, so that who connects and says nothing keeps nobody
-//! waiting. Without a certificate of the authority there is no connection, and so no call.
+//! Each handshake runs in its own task with a timeout, so an idle connection blocks no other caller.
 
-use super::desk::{Caller, Desk};
+use super::service::{Caller, Desk};
 use super::v1::admin_server::AdminServer;
+use crate::run::code::Code;
 use e2d_gossip::{Place, Places};
 use e2d_pki::{Certificate, Role};
 use std::io;
@@ -21,7 +21,7 @@ use tonic::transport::server::Connected;
 
 /// How long a handshake may take.
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(5);
-/// How many connections may be open, those in their handshake included, in all and from one address.
+/// The connection limits, in total and per address. Handshakes in progress count.
 const MOST_CONNECTIONS: (usize, usize) = (64, 16);
 
 /// A connection whose handshake is done.
@@ -38,13 +38,13 @@ impl Connection {
         let whom =
             leaf.and_then(|leaf| Certificate::parse(leaf.into_owned()).ok()).map(|leaf| leaf.subject.to_string());
         let from = tcp.peer_addr().map_or_else(|_| "an unknown address".to_owned(), |addr| addr.ip().to_string());
-        let name = format!("{} at {from}", whom.unwrap_or_else(|| "nobody".to_owned()));
+        let name = format!("{} at {from}", whom.unwrap_or_else(|| "anonymous".to_owned()));
         let caller = Caller { role: Role::of_peer(tls), name };
         Self { stream, caller, _place: place }
     }
 }
 
-/// Serves for ever.
+/// Serves until the task is aborted.
 pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, desk: Desk) {
     let (ready, connections) = mpsc::channel(1);
     let doors = tokio::spawn(accept(listener, tls, ready));
@@ -53,7 +53,7 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, desk: Desk) {
         .max_concurrent_streams(Some(8))
         .add_service(AdminServer::new(desk).max_decoding_message_size(64 * 1024));
     if let Err(error) = server.serve_with_incoming(ReceiverStream::new(connections)).await {
-        tracing::error!(%error, "the admin API is not served any more");
+        tracing::error!(%error, reason = %Code::AdminApiFailed, "admin TCP server failed");
     }
     doors.abort();
 }
@@ -66,8 +66,8 @@ async fn accept(listener: TcpListener, tls: TlsAcceptor, ready: mpsc::Sender<io:
         tokio::spawn(async move {
             match tokio::time::timeout(HANDSHAKE_WITHIN, tls.accept(stream)).await {
                 Ok(Ok(stream)) => drop(ready.send(Ok(Connection::new(stream, place))).await),
-                Ok(Err(error)) => tracing::debug!(%error, "a caller of the admin API was turned away"),
-                Err(_) => tracing::debug!("a caller of the admin API said nothing"),
+                Ok(Err(error)) => tracing::debug!(%error, "admin API TLS handshake failed"),
+                Err(_) => tracing::debug!("admin API TLS handshake timed out"),
             }
         });
     }

@@ -1,25 +1,27 @@
-//! What does not change while a node runs: its places, programs, store and certificates; and how far an etcd that it took
-//! over is from it.
+//! Startup checks, and the state that all tasks share: paths, etcd binaries, the backup store and keys.
 
-use super::describe::{self, chain};
+use super::convert;
 use super::keys::{self, Certificates};
 use crate::cli::exit::{Exit, Failure};
-use crate::config::store::StoreUrl;
 use crate::config::value::Size;
 use crate::config::{Config, Security, Site};
 use crate::degraded::Degraded;
+use crate::disk::store_dir;
 use crate::drill;
+use crate::run::code::Code;
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::store::{Base, FolderStore, Store};
+use e2d_core::code::Code as CoreCode;
 use e2d_core::id::BootId;
 use e2d_core::observe::{Me, Policy};
 use e2d_core::time::Moment;
-use e2d_etcd::datadir::{self, Contents, InspectError};
+use e2d_etcd::datadir;
 use e2d_etcd::durable;
 use e2d_etcd::programs::Installed;
 use e2d_gossip::Keyring;
 use e2d_pki::IdentityError;
+use e2d_support::error::chain;
 use rustix::fs::FlockOperation;
 use std::collections::BTreeSet;
 use std::error::Error;
@@ -31,27 +33,27 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// The setting of one run.
+/// The configuration and resources of one daemon process.
 pub(crate) struct Context {
-    /// What the operator said.
+    /// The validated configuration.
     pub(crate) config: Config,
-    /// The data directory, absolute.
+    /// The absolute path of the data directory.
     pub(crate) data_dir: Utf8PathBuf,
-    /// Our folder in it.
+    /// The state directory: `e2d/` in the data directory.
     pub(crate) home: Utf8PathBuf,
-    /// etcd and its tools, as they are installed at the moment.
+    /// The installed etcd binaries.
     pub(crate) programs: Installed,
-    /// What a person can do about a restore that is not possible here, as it was at the start.
-    pub(crate) lacks: Option<String>,
-    /// Where backups and the lineage lie.
+    /// Why this node could not restore a backup, as checked at startup.
+    pub(crate) restore_unavailable: Option<String>,
+    /// The backup store.
     pub(crate) store: Option<Arc<dyn Store>>,
-    /// What archives are encrypted with.
+    /// The backup encryption keys.
     pub(crate) archive_keys: e2d_backup::keys::Keys,
-    /// This node, as it names itself.
+    /// This node's name and URLs.
     pub(crate) me: Me,
-    /// What the core is told of the configuration.
+    /// The part of the configuration that the core uses.
     pub(crate) policy: Policy,
-    /// The certificates, if there are keys.
+    /// The certificates, if TLS is configured.
     pub(crate) certificates: Option<Certificates>,
     /// Conditions that put the cluster at risk.
     pub(crate) degraded: Degraded,
@@ -60,55 +62,74 @@ pub(crate) struct Context {
     /// Gossip addresses of the members in the lineage object, for when discovery is down.
     pub(crate) recorded: watch::Sender<BTreeSet<SocketAddr>>,
     keyring: RwLock<Keyring>,
-    former: RwLock<Option<String>>,
+    config_drift: RwLock<Option<String>>,
     epoch: Instant,
     _lock: File,
 }
 
 impl Context {
-    /// Finds the programs and the store, and makes our folder once nothing else is wrong.
+    /// Validates binaries, keys and the store path, and only then creates and locks the state directory.
     pub(crate) async fn prepare(config: Config) -> Result<Self, Failure> {
-        let (programs, lacks) = programs(&config.site).await?;
+        let (programs, restore_unavailable) = programs(&config.site).await?;
         programs.known().takes(&config.etcd.extra).await.map_err(|error| {
-            bad(error.into(), "these come from etcd-arg, and `etcd --help` lists them; nothing was changed")
+            permanent(
+                Code::EtcdArgRejected,
+                error.into(),
+                "check --etcd-arg against `etcd --help`; nothing was changed",
+            )
         })?;
         if let Some(program) = config.health.cloud_program.as_ref().filter(|program| !program.is_file()) {
-            let error = format!("cloud-program: {program} is not there, or no file");
-            return Err(bad(error.into(), "name the program by its full path; nothing was changed"));
+            let error = format!("cloud-program: {program} does not exist or is not a file");
+            return Err(permanent(
+                Code::CloudProgramFailed,
+                error.into(),
+                "use the program's absolute path; nothing was changed",
+            ));
         }
-        let data_dir = absolute(&config.site.data_dir, "name the data directory by its full path")?;
-        let folder = folder_of(&config.site.store).map(|folder| absolute(folder, "name the store by its full path"));
-        let folder = folder.transpose()?;
-        let store = match &folder {
-            Some(folder) => Some(folder_store(&data_dir, folder)?),
-            None => store::open(&config.site).map_err(|error| bad(error.into(), "name the store by its full path"))?,
+        let data_dir = camino::absolute_utf8(&config.site.data_dir).map_err(|error| {
+            permanent(CoreCode::DataDirInaccessible, error.into(), "use an absolute path in --data-dir")
+        })?;
+        let bad_store = |error: io::Error| {
+            permanent(Code::StorePathInvalid, error.into(), "use an absolute path in --snapshot-url")
+        };
+        let dir = store_dir(&config.site.store).map(camino::absolute_utf8).transpose().map_err(bad_store)?;
+        let store = match &dir {
+            Some(dir) => Some(directory_store(&data_dir, dir)?),
+            None => store::open(&config.site).map_err(bad_store)?,
         };
         let keys = config.network.security().keys();
-        // etcd that has data is reached as it was, perhaps by a name, whatever address is ours.
+        // An existing member keeps its peer URL, which may use a DNS name instead of this IP address.
         let is_new = !data_dir.join("member").exists();
         let (client_ip, peer_ip) = (config.network.client().ip(), config.network.peer().ip());
         let certificates = keys.map(|keys| Certificates::load(keys, client_ip, peer_ip, is_new)).transpose();
-        let certificates =
-            certificates.map_err(|error| unusable(error.into(), "see `e2d pki inspect`; nothing was changed"))?;
-        let keyring = keys::keyring(keys)
-            .map_err(|error| unusable(error, "gossip's keys come from the authority's key or a key file"))?;
-        let archive_keys = store::keys(&config.site)
-            .map_err(|error| unusable(error.into(), "backups are encrypted with them; nothing was changed"))?;
+        let certificates = certificates.map_err(|error| {
+            key_failure(
+                Code::CertificateInvalid,
+                error.into(),
+                "check the files with `e2d pki inspect`; nothing was changed",
+            )
+        })?;
+        let keyring = keys::keyring(keys).map_err(|error| {
+            key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
+        })?;
+        let archive_keys = store::keys(&config.site).map_err(|error| {
+            key_failure(Code::BackupKeyInvalid, error.into(), "check the backup encryption keys; nothing was changed")
+        })?;
         let (me, policy) = (me(&config, &data_dir), policy(&config, store.is_some()));
-        let (home, lock) = settle(&data_dir, folder.as_deref())?;
+        let (home, lock) = prepare_state_dir(&data_dir, dir.as_deref())?;
         Ok(Self {
             config,
             data_dir,
             home,
             programs,
-            lacks,
+            restore_unavailable,
             store,
             archive_keys,
             me,
             policy,
             certificates,
             keyring: RwLock::new(keyring),
-            former: RwLock::new(None),
+            config_drift: RwLock::new(None),
             degraded: Degraded::default(),
             discovered: watch::Sender::default(),
             recorded: watch::Sender::default(),
@@ -117,17 +138,17 @@ impl Context {
         })
     }
 
-    /// This process's own clock: it counts from [`Self::epoch`].
+    /// Returns the monotonic time since [`Self::epoch`].
     pub(crate) fn now(&self) -> Moment {
         Moment::default() + self.epoch.elapsed()
     }
 
-    /// What gossip is sealed with, and the lineage object marked.
+    /// Returns the keys that encrypt gossip and authenticate the lineage object.
     pub(crate) fn keyring(&self) -> Keyring {
         self.keyring.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Reads certificates and keys again. What cannot be used stays as it was. Returns gossip's keys.
+    /// Reloads certificates and gossip keys, keeping the previous ones on error. Returns the gossip keys.
     pub(crate) fn reload(&self) -> Keyring {
         if let Some(certificates) = &self.certificates {
             certificates.reload();
@@ -135,116 +156,113 @@ impl Context {
         match keys::keyring(self.config.network.security().keys()) {
             Ok(next) => *self.keyring.write().unwrap_or_else(PoisonError::into_inner) = next,
             Err(error) => {
-                let error = super::describe::chain(&*error);
-                tracing::error!(error, "gossip's keys cannot be taken up, the former stay in use");
+                let error = chain(&*error);
+                tracing::error!(
+                    error,
+                    reason = %Code::GossipKeyInvalid,
+                    "failed to reload gossip keys; keeping the previous keys"
+                );
             }
         }
         self.keyring()
     }
 
-    /// What a person can do about an etcd that runs with a former setting, if ours does.
-    pub(crate) fn former(&self) -> Option<String> {
-        self.former.read().unwrap_or_else(PoisonError::into_inner).clone()
+    /// Returns advice for the operator if the adopted etcd runs with an outdated configuration.
+    pub(crate) fn config_drift(&self) -> Option<String> {
+        self.config_drift.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Says so, or that it is over.
-    pub(crate) fn set_former(&self, advice: Option<String>) {
-        *self.former.write().unwrap_or_else(PoisonError::into_inner) = advice;
+    /// Sets or clears that advice.
+    pub(crate) fn set_config_drift(&self, advice: Option<String>) {
+        *self.config_drift.write().unwrap_or_else(PoisonError::into_inner) = advice;
     }
 
-    /// What moment 0 is.
+    /// Returns the origin of [`Self::now`].
     pub(crate) fn epoch(&self) -> Instant {
         self.epoch
     }
 }
 
-/// Looks at a data directory, in which the store may lie too.
-pub(crate) fn inspect(data_dir: &Utf8Path, store: &StoreUrl) -> Result<Contents, InspectError> {
-    let store = folder_of(store).and_then(|folder| camino::absolute_utf8(folder).ok());
-    datadir::inspect_beside(data_dir, None, store.as_deref())
+/// Builds a failure that a restart cannot fix.
+fn permanent(code: impl std::fmt::Display, error: Box<dyn Error + Send + Sync>, hint: &str) -> Failure {
+    Failure::boxed(Exit::BadConfiguration, error, Some(hint.to_owned())).reason(code)
 }
 
-fn folder_of(store: &StoreUrl) -> Option<&Utf8Path> {
-    match store {
-        StoreUrl::None | StoreUrl::Bucket(_) => None,
-        StoreUrl::Folder(folder) => Some(folder),
-    }
-}
-
-fn absolute(path: &Utf8Path, hint: &str) -> Result<Utf8PathBuf, Failure> {
-    camino::absolute_utf8(path).map_err(|error| bad(error.into(), hint))
-}
-
-/// What will never pass by itself.
-fn bad(error: Box<dyn Error + Send + Sync>, hint: &str) -> Failure {
-    Failure::boxed(Exit::BadConfiguration, error, Some(hint.to_owned()))
-}
-
-/// Files of keys that cannot be used. A disk may answer again, and a clock that is behind after a start be set.
-fn unusable(error: Box<dyn Error + Send + Sync>, hint: &str) -> Failure {
+/// Classifies a key file error. I/O errors and a clock that is behind after boot may be transient.
+fn key_failure(code: Code, error: Box<dyn Error + Send + Sync>, hint: &str) -> Failure {
     let causes = || {
         let first: &(dyn Error + 'static) = &*error;
-        std::iter::successors(Some(first), |&error| error.source())
+        std::iter::once(first).chain(e2d_support::error::sources(first))
     };
     let read = causes().filter_map(|cause| cause.downcast_ref::<io::Error>()).any(durable::may_pass);
     let early = causes().any(|cause| matches!(cause.downcast_ref(), Some(IdentityError::NotYetValid { .. })));
     if read || early {
-        let hint = "look at the disk and at the clock if this goes on".to_owned();
-        return Failure::boxed(Exit::TryAgain, error, Some(hint));
+        let hint = "if this persists, check the disk and the system clock".to_owned();
+        return Failure::boxed(Exit::TryAgain, error, Some(hint)).reason(code);
     }
-    bad(error, hint)
+    permanent(code, error, hint)
 }
 
-/// What the system refused: whether trying again may help depends on why.
-fn refused(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failure {
+/// Classifies an I/O error in the data directory as transient or permanent.
+fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failure {
     if durable::may_pass(source) {
-        Failure::boxed(Exit::TryAgain, error, Some("look at the disk if this goes on".to_owned()))
+        Failure::boxed(Exit::TryAgain, error, Some("if this persists, check the disk".to_owned()))
+            .reason(CoreCode::DataDirInaccessible)
     } else {
-        bad(error, "see who owns it")
+        permanent(CoreCode::DataDirInaccessible, error, "check the directory's owner and permissions")
     }
 }
 
-/// Finds the programs, and says what keeps a restore from being possible, if that is known.
+/// Finds the etcd binaries. Also returns why a restore is impossible, if it is.
 async fn programs(site: &Site) -> Result<(Installed, Option<String>), Failure> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let programs = Installed::find(site.etcd_bin_dir.as_deref(), &path).await.map_err(|error| {
         if error.may_pass() {
-            return Failure::with_hint(Exit::TryAgain, error, "look at the load of this machine if this goes on");
+            return Failure::with_hint(Exit::TryAgain, error, "if this persists, check the machine's load")
+                .reason(Code::EtcdBinaryUnusable);
         }
-        bad(error.into(), "e2d runs the etcd server as its child; it does not bring one")
+        permanent(
+            Code::EtcdBinaryUnusable,
+            error.into(),
+            "e2d does not bundle etcd; install it on PATH, or set --etcd-bin-dir",
+        )
     })?;
     let etcd = programs.known();
     tracing::info!(version = %etcd.version, path = %etcd.path, "etcd found");
-    let lacks = match programs.restore().await {
+    let restore_unavailable = match programs.restore().await {
         Ok(_) => None,
         Err(error) if error.may_pass() => {
-            tracing::warn!(%error, "whether a restore is possible is not known yet");
+            tracing::warn!(
+                %error,
+                reason = %Code::RestoreToolUnavailable,
+                "failed to check the restore tools; will retry when needed"
+            );
             None
         }
         Err(error) => {
-            tracing::warn!(%error, "no restore is possible on this node");
-            Some(format!("no backup can be restored on this node: {error}"))
+            tracing::warn!(%error, reason = %Code::RestoreToolUnavailable, "this node cannot restore backups");
+            Some(format!("this node cannot restore backups: {error}"))
         }
     };
-    Ok((programs, lacks))
+    Ok((programs, restore_unavailable))
 }
 
-/// The store in a folder, if that may be one.
-fn folder_store(data_dir: &Utf8Path, folder: &Utf8Path) -> Result<Arc<dyn Store>, Failure> {
-    let own = folder.strip_prefix(data_dir);
+/// Opens a directory as the backup store, unless its path is reserved.
+fn directory_store(data_dir: &Utf8Path, dir: &Utf8Path) -> Result<Arc<dyn Store>, Failure> {
+    let own = dir.strip_prefix(data_dir);
     if let Ok(inside) = own
-        && is_taken(inside)
+        && is_reserved(inside)
     {
-        let error = format!("{folder} cannot hold backups: etcd and e2d keep their own files there");
-        let hint = format!("name a folder of its own: file://{data_dir}/e2d/store/, or one on another disk");
-        return Err(bad(error.into(), &hint));
+        let error = format!("{dir} cannot hold backups: the path is reserved for etcd's and e2d's own files");
+        let hint = format!("use a dedicated directory, such as file://{data_dir}/e2d/store/ or one on another disk");
+        return Err(permanent(Code::StorePathInvalid, error.into(), &hint));
     }
     let base = if own.is_ok() { Base::Create } else { Base::MustExist };
-    Ok(Arc::new(FolderStore::new(folder, base)))
+    Ok(Arc::new(FolderStore::new(dir, base)))
 }
 
-/// Whether a place in the data directory is not a store's to have: what is there is moved, cleared away or etcd's.
-fn is_taken(inside: &Utf8Path) -> bool {
+/// Returns whether a path in the data directory belongs to etcd, or is moved or deleted by e2d.
+fn is_reserved(inside: &Utf8Path) -> bool {
     let mut names = inside.components().map(|name| name.as_str().to_owned());
     match (names.next().as_deref(), names.next().as_deref()) {
         (None | Some("member"), _) => true,
@@ -285,7 +303,7 @@ fn policy(config: &Config, has_store: bool) -> Policy {
         imports: config.health.imports,
         follows: config.health.follows,
         archive_interval: config.snapshots.interval,
-        // As often as there is something to judge anew, within reason.
+        // Only a new snapshot can change what retention keeps.
         prune_interval: config.snapshots.interval.clamp(Duration::from_secs(10), Duration::from_hours(1)),
         drill_interval: config.snapshots.drill_interval,
         records_changes: !config.snapshots.delta_interval.is_zero(),
@@ -294,53 +312,56 @@ fn policy(config: &Config, has_store: bool) -> Policy {
     }
 }
 
-/// Makes our folder in the data directory and takes it for this process. A directory that is somebody else's stays as
-/// it is: whose it is is asked before anything is made or its rights are changed.
-fn settle(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf, File), Failure> {
-    let judged = datadir::stranger(data_dir, None, store);
-    let judged = judged.map_err(|error| refused(&error.source, chain(&error).into()))?;
-    if let Some(what) = judged.as_ref().and_then(describe::stranger) {
-        let error = format!("the data directory {data_dir} belongs to somebody else: {what}");
-        return Err(bad(error.into(), "name another with --data-dir; nothing was changed"));
+/// Creates and locks the state directory. Ownership is checked first, so a foreign directory is left untouched.
+fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf, File), Failure> {
+    let foreign = datadir::stranger(data_dir, None, store);
+    let foreign = foreign.map_err(|error| io_failure(&error.source, chain(&error).into()))?;
+    if let Some(what) = foreign.as_ref().and_then(convert::foreign_owner) {
+        let error = format!("refusing to use the data directory {data_dir}: {what}");
+        return Err(permanent(
+            CoreCode::DataDirWrongOwner,
+            error.into(),
+            "choose another directory with --data-dir; nothing was changed",
+        ));
     }
     let home = datadir::home(data_dir);
-    for folder in [data_dir, &home] {
-        durable::private_dir(folder)
-            .map_err(|error| refused(&error, format!("{folder} cannot be used: {error}").into()))?;
+    for dir in [data_dir, &home] {
+        durable::private_dir(dir)
+            .map_err(|error| io_failure(&error, format!("failed to prepare {dir}: {error}").into()))?;
     }
     let lock = lock(&home)?;
-    // What a restore left that was cut short: copies of the database, which nobody is to find later (S19).
+    // An interrupted restore leaves unencrypted copies of the database (S19).
     let cleared = e2d_etcd::restore::clear_at(data_dir, None)
         .and_then(|()| durable::remove(&home.join(super::apply::RESTORED_DATABASE)))
         .and_then(|()| durable::remove_tree(&home.join(super::apply::SCRATCH)))
         .and_then(|()| durable::remove_tree(&home.join(drill::FOLDER)))
         .and_then(|()| e2d_backup::archive::clear_hidden(&home));
     cleared.map_err(|error| {
-        let what = format!("{home}: what an interrupted restore left cannot be removed: {error}");
-        refused(&error, what.into())
+        let what = format!("failed to clean up an interrupted restore in {home}: {error}");
+        io_failure(&error, what.into())
     })?;
     Ok((home, lock))
 }
 
-/// Takes the data directory for this process, for as long as the file is open.
+/// Locks the data directory until the returned file is closed.
 fn lock(home: &Utf8Path) -> Result<File, Failure> {
     let path = home.join("lock");
-    let hint = "another e2d runs on this data directory: stop it, or name another with --data-dir";
+    let hint = "another e2d is using this data directory; stop it, or change --data-dir";
     let failed = |error: io::Error| {
-        let error = io::Error::new(error.kind(), format!("{path} cannot be locked: {error}"));
-        Failure::with_hint(Exit::TryAgain, error, hint)
+        let error = io::Error::new(error.kind(), format!("failed to lock {path}: {error}"));
+        Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::DataDirLocked)
     };
     let file = File::options().create(true).append(true).mode(0o600).open(&path).map_err(failed)?;
     rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive).map_err(|errno| failed(errno.into()))?;
     Ok(file)
 }
 
-/// What the member's name begins with: what the operator said, or the host's name.
+/// Returns the prefix of the member name: the configured label, or the hostname.
 fn label(config: &Config) -> String {
     if let Some(label) = &config.label {
         return label.to_string();
     }
     let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
-    let fit: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-' || *c == '.').collect();
-    if fit.is_empty() { "node".to_owned() } else { fit }
+    let sanitized: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-' || *c == '.').collect();
+    if sanitized.is_empty() { "node".to_owned() } else { sanitized }
 }

@@ -1,19 +1,24 @@
-//! Records what changes, for as long as the plan wants it: the store then lacks what was written in the last second, and no more.
+//! Streams etcd's changes to the backup store as deltas, while the plan assigns that job to this node.
 //!
-//! Etcd tells each change in order. They are gathered for `delta-interval`, or up to `delta-size`, and stored as one segment. While the store takes
-//! nothing, nothing more is asked of etcd, which keeps its history until somebody compacts it. When that overtakes the record, or what etcd holds is not
-//! what was recorded before, the record is cut off. It begins anew from what etcd holds now, and the plan takes another archive to lead there.
+//! Watch events are batched for `delta-interval` or up to `delta-size`, and uploaded as one delta. While uploads fail
+//! the watch is not read, so etcd's history is the buffer. The chain breaks if a compaction overtakes the writer, or if
+//! etcd's history differs from the stored deltas. The writer then starts a new chain at the current revision, and the
+//! plan takes a snapshot as its base.
+//!
+//! Limitation: etcd before 3.4.34 and 3.5.16 can omit a delete from a watch that starts at the compacted revision, so a
+//! writer exactly one revision behind a compaction could miss it. This was observed with plain etcd, never in a delta.
 
 use super::apply::Executor;
 use super::context::Context;
-use super::describe::chain;
-use super::event::{Event, Recorded};
+use super::event::{DeltaProgress, Event};
+use crate::run::code::Code;
 use e2d_backup::database::{Lease, Position, Record};
 use e2d_backup::segment::{self, Joint, Packed, Segment, Stream, WriteError, Writer};
 use e2d_backup::store::{Disposition, Store};
 use e2d_core::id::{Digest, Nonce, Revision};
 use e2d_core::plan::changes::Recording;
 use e2d_etcd::client::{Change, Changes, Client, Kind};
+use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::collections::HashSet;
 use std::error::Error;
@@ -22,30 +27,30 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
-/// How long after a failure it is begun anew, and how long at most between two tries to store a segment.
-const AGAIN_AFTER: Duration = Duration::from_secs(2);
+/// The shortest delay before a failed session restarts, and the longest between upload attempts.
+const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// The longest delay between attempts to start recording. Each attempt costs a LIST request.
 const MAX_START_DELAY: Duration = Duration::from_secs(30);
-/// For how long what was recorded must stay closed before it is given up: a store may show its past for a moment, without the newest keys.
-const CLOSED_FOR: Duration = Duration::from_secs(5);
-/// How long the store may take for what is left when this node is to record no more.
-const LAST_WITHIN: Duration = Duration::from_secs(5);
-/// How many leases are remembered as recorded; more are asked for again.
-const MOST_LEASES: usize = 100_000;
-/// What is recorded of a lease that ran out before it was asked for: the shortest time, in seconds.
-const RAN_OUT: i64 = 1;
+/// How long stored deltas may be undecryptable before the chain is abandoned. A stale read can miss the newest keys.
+const UNREADABLE_GRACE: Duration = Duration::from_secs(5);
+/// The timeout for uploading the pending batch when the writer is stopped.
+const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
+/// The size limit of the cache of leases that are already stored.
+const MAX_LEASES: usize = 100_000;
+/// The TTL in seconds stored for a lease that expired before it was queried.
+const EXPIRED_TTL: i64 = 1;
 
 type Wanted = watch::Receiver<Option<Recording>>;
 
-/// Why a record ended.
+/// Why a session ended.
 enum End {
-    /// The plan wants none, or another one.
-    Unwanted,
-    /// What was recorded up to this revision cannot be opened.
-    Closed(Revision, String),
-    /// It cannot go on behind this revision.
-    CutOff(Revision, String),
-    /// Etcd or the store cannot be asked now.
+    /// The plan stopped the writer, or moved it to another cluster.
+    Cancelled,
+    /// The deltas up to this revision cannot be decrypted.
+    Unreadable(Revision, String),
+    /// The chain cannot continue after this revision.
+    Broken(Revision, String),
+    /// A request to etcd or the backup store failed.
     Failed(String),
 }
 
@@ -55,17 +60,17 @@ impl<E: Error> From<E> for End {
     }
 }
 
-/// Records whatever is wanted, until nobody wants anything any more.
-pub(super) async fn record(
+/// Runs sessions as the plan requests them, until the reconciler exits.
+pub(super) async fn run(
     context: Arc<Context>,
-    hands: Arc<Executor>,
-    facts: mpsc::Sender<Event>,
+    executor: Arc<Executor>,
+    events: mpsc::Sender<Event>,
     mut wanted: Wanted,
 ) {
     let Some(store) = context.store.clone() else { return };
-    // Where it last had to begin anew, and in which place.
-    let mut anew: Option<Recording> = None;
-    let mut closed_since: Option<Instant> = None;
+    // The start of the new chain, if one was broken.
+    let mut restarted: Option<Recording> = None;
+    let mut unreadable_since: Option<Instant> = None;
     let mut failing_since: Option<Instant> = None;
     loop {
         let Some(recording) = *wanted.borrow_and_update() else {
@@ -75,100 +80,106 @@ pub(super) async fn record(
             }
             continue;
         };
-        let is_as_far = |anew: &Recording| anew.place == recording.place && anew.from >= recording.from;
-        let (recording, is_anew) = anew.filter(is_as_far).map_or((recording, false), |anew| (anew, true));
+        let is_current = |restarted: &Recording| restarted.place == recording.place && restarted.from >= recording.from;
+        let (recording, is_new_chain) =
+            restarted.filter(is_current).map_or((recording, false), |restarted| (restarted, true));
         let end = {
-            let _open = hands.following.acquire().await;
-            match Session::begin(&context, &hands, &store, recording, is_anew).await {
+            let _open = executor.watch_permit.acquire().await;
+            match Session::begin(&context, &executor, &store, recording, is_new_chain).await {
                 Ok(mut session) => {
                     failing_since = None;
-                    session.go_on(&facts, &mut wanted).await
+                    session.run(&events, &mut wanted).await
                 }
                 Err(end) => end,
             }
         };
-        closed_since = matches!(end, End::Closed(..)).then(|| closed_since.unwrap_or_else(Instant::now));
-        let may_pass = closed_since.is_some_and(|since| since.elapsed() < CLOSED_FOR);
-        let told = match end {
-            End::Unwanted => continue,
-            End::Closed(after, why) if may_pass => Recorded::Stuck(after, why),
-            End::CutOff(after, why) | End::Closed(after, why) => match hands.applied().await {
+        unreadable_since = matches!(end, End::Unreadable(..)).then(|| unreadable_since.unwrap_or_else(Instant::now));
+        let may_be_transient = unreadable_since.is_some_and(|since| since.elapsed() < UNREADABLE_GRACE);
+        let progress = match end {
+            End::Cancelled => continue,
+            End::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
+            End::Broken(after, why) | End::Unreadable(after, why) => match executor.applied().await {
                 Ok(at) => {
-                    tracing::warn!(%after, why, "the record of changes is cut off, another archive is needed");
-                    anew = Some(Recording { from: at, ..recording });
-                    Recorded::Anew(at)
+                    tracing::warn!(
+                        %after,
+                        why,
+                        reason = %Code::DeltaChainBroken,
+                        "delta chain is broken; a new snapshot is required"
+                    );
+                    restarted = Some(Recording { from: at, ..recording });
+                    DeltaProgress::Restarted(at)
                 }
-                Err(error) => Recorded::Stuck(after, chain(&error)),
+                Err(error) => DeltaProgress::Stalled(after, chain(&error)),
             },
             End::Failed(error) => {
-                tracing::debug!(error, "the record of changes is begun anew");
-                Recorded::Stuck(recording.from, error)
+                tracing::debug!(error, "restarting the delta writer");
+                DeltaProgress::Stalled(recording.from, error)
             }
         };
-        if facts.send(Event::Recorded(told)).await.is_err() {
+        if events.send(Event::DeltaProgress(progress)).await.is_err() {
             return;
         }
-        let delay = (failing_since.get_or_insert_with(Instant::now).elapsed() / 30).clamp(AGAIN_AFTER, MAX_START_DELAY);
+        let delay = (failing_since.get_or_insert_with(Instant::now).elapsed() / 30).clamp(RETRY_DELAY, MAX_START_DELAY);
         let _ = tokio::time::timeout(delay, wanted.changed()).await;
     }
 }
 
-/// One record that goes on without a gap.
+/// One uninterrupted watch and its uploads.
 struct Session {
     client: Client,
     changes: Changes,
     writer: Writer,
     recording: Recording,
-    /// What the store has of the revision from which this goes on.
+    /// The stored digest of the revision at which this session resumes.
     stored: Option<Digest>,
     interval: Duration,
     size_bytes: usize,
     leases: HashSet<i64>,
     batch: Batch,
-    /// The batch as it is being stored: nothing is added to it then.
+    /// The encoded batch, frozen until its upload succeeds.
     packed: Option<Packed>,
-    /// The newest revision that came.
+    /// The latest revision received, and its digest.
     joint: Joint,
 }
 
-/// What was not stored yet.
+/// Changes that are not uploaded yet.
 struct Batch {
     follows: Revision,
     joint: Digest,
     records: Vec<Record>,
     bytes: usize,
-    /// When the first came.
+    /// When the first change arrived.
     since: Option<Instant>,
-    /// When the last came.
+    /// When the last change arrived.
     known_at: Timestamp,
 }
 
 impl Batch {
-    fn behind(joint: &Joint) -> Self {
+    fn after(joint: &Joint) -> Self {
         let (follows, joint, known_at) = (joint.revision(), joint.digest(), Timestamp::default());
         Self { follows, joint, records: Vec::new(), bytes: 0, since: None, known_at }
     }
 }
 
 impl Session {
-    /// Finds out where the record ends, and goes on from there.
+    /// Finds the end of the stored chain, and watches etcd from there.
     async fn begin(
         context: &Context,
-        hands: &Executor,
+        executor: &Executor,
         store: &Arc<dyn Store>,
         recording: Recording,
-        is_anew: bool,
+        is_new_chain: bool,
     ) -> Result<Self, End> {
         let (keys, place) = (&context.archive_keys, recording.place);
         let stream = Stream { epoch: place.epoch, cluster: place.cluster };
-        // Whoever recorded before may have got further than this node's last look at the store.
+        // The previous writer may have uploaded more since this node last polled the store.
         let end = match segment::end(&**store, keys, stream, recording.from).await {
-            // Nobody can go on behind that; and whoever begins anew does not need to.
-            Err(error) if error.is_closed() && is_anew => segment::End { revision: recording.from, joint: None },
-            Err(error) if error.is_closed() => return Err(End::Closed(recording.from, chain(&error))),
+            // A new chain does not depend on the undecryptable deltas.
+            Err(error) if error.is_closed() && is_new_chain => segment::End { revision: recording.from, joint: None },
+            Err(error) if error.is_closed() => return Err(End::Unreadable(recording.from, chain(&error))),
             other => other?,
         };
-        let client = hands.client().await?;
+        let client = executor.client().await?;
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
         let joint = Joint::at(end.revision);
@@ -182,13 +193,13 @@ impl Session {
             interval: snapshots.delta_interval,
             size_bytes: snapshots.delta_bytes,
             leases: HashSet::new(),
-            batch: Batch::behind(&joint),
+            batch: Batch::after(&joint),
             packed: None,
             joint,
         })
     }
 
-    async fn go_on(&mut self, facts: &mpsc::Sender<Event>, wanted: &mut Wanted) -> End {
+    async fn run(&mut self, events: &mpsc::Sender<Event>, wanted: &mut Wanted) -> End {
         loop {
             let due = self.batch.since.map(|since| since + self.interval);
             let is_due = async {
@@ -199,22 +210,22 @@ impl Session {
             };
             let step = tokio::select! {
                 biased;
-                () = unwanted(wanted, self.recording) => {
-                    // Whoever goes on finds it there, or records it again.
-                    let _ = tokio::time::timeout(LAST_WITHIN, self.store_once()).await;
-                    return End::Unwanted;
+                () = cancelled(wanted, self.recording) => {
+                    // Best effort: the next writer uploads whatever is missing.
+                    let _ = tokio::time::timeout(FLUSH_TIMEOUT, self.store_once()).await;
+                    return End::Cancelled;
                 }
-                () = is_due => self.store(facts, wanted).await,
+                () = is_due => self.store(events, wanted).await,
                 revision = self.changes.next() => match revision {
                     Ok(revision) => self.take(revision),
                     Err(error) if error.kind == Kind::Compacted => {
-                        Err(End::CutOff(self.batch.follows, "what followed was compacted".to_owned()))
+                        Err(End::Broken(self.batch.follows, "later revisions were compacted".to_owned()))
                     }
                     Err(error) => Err(error.into()),
                 },
             };
             let stored = match step {
-                Ok(()) if self.batch.bytes >= self.size_bytes => self.store(facts, wanted).await,
+                Ok(()) if self.batch.bytes >= self.size_bytes => self.store(events, wanted).await,
                 Ok(()) if self.batch.since.is_none() => Ok(()),
                 Ok(()) => continue,
                 Err(end) => Err(end),
@@ -222,13 +233,13 @@ impl Session {
             if let Err(end) = stored {
                 return end;
             }
-            if facts.send(Event::Recorded(Recorded::Through(self.batch.follows))).await.is_err() {
-                return End::Unwanted;
+            if events.send(Event::DeltaProgress(DeltaProgress::Through(self.batch.follows))).await.is_err() {
+                return End::Cancelled;
             }
         }
     }
 
-    /// Takes the next revision in.
+    /// Adds the changes of one revision to the batch.
     fn take(&mut self, changes: Vec<Change>) -> Result<(), End> {
         let Some(revision) = changes.first().map(|change| change.revision) else { return Ok(()) };
         let at = self.joint.revision();
@@ -238,16 +249,17 @@ impl Session {
             value: record,
         });
         if revision <= at && self.batch.records.is_empty() {
-            // The last that is stored, for the joint; anything before is a fault of some versions of etcd.
+            // The last stored revision is replayed to compute its digest. Some etcd versions wrongly send older ones
+            // too.
             records.filter(|record| record.position.revision == at).for_each(|record| self.joint.note(&record));
             self.batch.joint = self.joint.digest();
             return Ok(());
         }
         if revision.0 != at.0 + 1 {
-            return Err(End::CutOff(self.batch.follows, format!("revision {revision} came after {at}")));
+            return Err(End::Broken(self.batch.follows, format!("the watch jumped from revision {at} to {revision}")));
         }
         if self.stored.take().is_some_and(|stored| stored != self.batch.joint) {
-            return Err(End::CutOff(at, format!("revision {at} is not what was recorded of it")));
+            return Err(End::Broken(at, format!("revision {at} differs from the stored delta")));
         }
         for record in records {
             self.joint.note(&record);
@@ -259,27 +271,27 @@ impl Session {
         Ok(())
     }
 
-    /// Stores what was gathered, however often that takes, or until it is not wanted any more and does not end soon.
-    async fn store(&mut self, facts: &mpsc::Sender<Event>, wanted: &mut Wanted) -> Result<(), End> {
+    /// Uploads the batch, retrying until it succeeds or until [`FLUSH_TIMEOUT`] after the writer is stopped.
+    async fn store(&mut self, events: &mpsc::Sender<Event>, wanted: &mut Wanted) -> Result<(), End> {
         let recording = self.recording;
-        let given_up = async {
-            unwanted(wanted, recording).await;
-            tokio::time::sleep(LAST_WITHIN).await;
+        let deadline = async {
+            cancelled(wanted, recording).await;
+            tokio::time::sleep(FLUSH_TIMEOUT).await;
         };
         let stored = async {
             let mut pause = Duration::from_millis(100);
             while let Err(end) = self.store_once().await {
                 let End::Failed(error) = end else { return Err(end) };
-                tracing::debug!(error, "a segment is not stored yet");
-                let _ = facts.send(Event::Recorded(Recorded::Stuck(self.batch.follows, error))).await;
+                tracing::debug!(error, "failed to upload delta; retrying");
+                let _ = events.send(Event::DeltaProgress(DeltaProgress::Stalled(self.batch.follows, error))).await;
                 tokio::time::sleep(pause).await;
-                pause = (pause * 2).min(AGAIN_AFTER);
+                pause = (pause * 2).min(RETRY_DELAY);
             }
             Ok(())
         };
         tokio::select! {
             stored = stored => stored,
-            () = given_up => Err(End::Unwanted),
+            () = deadline => Err(End::Cancelled),
         }
     }
 
@@ -291,9 +303,9 @@ impl Session {
             self.packed = Some(self.pack().await?);
         }
         if let Some(packed) = &self.packed {
-            self.writer.put(packed).await.map_err(|error| self.unstored(&error))?;
+            self.writer.put(packed).await.map_err(|error| self.classify(&error))?;
         }
-        (self.packed, self.batch) = (None, Batch::behind(&self.joint));
+        (self.packed, self.batch) = (None, Batch::after(&self.joint));
         Ok(())
     }
 
@@ -302,20 +314,20 @@ impl Session {
         self.leases.extend(leases.iter().map(|lease| lease.id));
         let Batch { follows, joint, known_at, .. } = self.batch;
         let segment = Segment { follows, joint, leases, records: std::mem::take(&mut self.batch.records) };
-        self.writer.pack(segment, known_at).await.map_err(|error| self.unstored(&error))
+        self.writer.pack(segment, known_at).await.map_err(|error| self.classify(&error))
     }
 
-    fn unstored(&self, error: &WriteError) -> End {
+    fn classify(&self, error: &WriteError) -> End {
         match error.disposition() {
-            Disposition::Fatal => End::CutOff(self.batch.follows, chain(error)),
+            Disposition::Fatal => End::Broken(self.batch.follows, chain(error)),
             _ => End::Failed(chain(error)),
         }
     }
 
-    /// What is to be said of the leases that keys are bound to, and that nothing was said of yet.
+    /// Returns the leases that the batch refers to and that are not stored yet.
     async fn new_leases(&mut self) -> Result<Vec<Lease>, End> {
-        // A lease that was revoked takes its keys along, and its id may be granted again.
-        if self.leases.len() > MOST_LEASES || self.batch.records.iter().any(|record| record.deletion) {
+        // Revoking a lease deletes its keys, and its ID can then be reused.
+        if self.leases.len() > MAX_LEASES || self.batch.records.iter().any(|record| record.deletion) {
             self.leases.clear();
         }
         let mut ids = HashSet::new();
@@ -324,15 +336,15 @@ impl Session {
         }
         let mut leases = Vec::with_capacity(ids.len());
         for id in ids {
-            let ttl_seconds = self.client.lease_ttl(id).await?.unwrap_or(RAN_OUT);
+            let ttl_seconds = self.client.lease_ttl(id).await?.unwrap_or(EXPIRED_TTL);
             leases.push(Lease { id, ttl_seconds });
         }
         Ok(leases)
     }
 }
 
-/// Waits until this is not to be recorded any more.
-async fn unwanted(wanted: &mut Wanted, recording: Recording) {
+/// Waits until the plan no longer wants this recording.
+async fn cancelled(wanted: &mut Wanted, recording: Recording) {
     let is_other = |now: &Option<Recording>| now.is_none_or(|now| now.place != recording.place);
     let _ = wanted.wait_for(is_other).await;
 }

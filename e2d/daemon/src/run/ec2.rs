@@ -18,29 +18,29 @@ use tokio_util::task::TaskTracker;
 struct Shared {
     context: Arc<Context>,
     session: Session,
-    facts: mpsc::Sender<Event>,
+    events: mpsc::Sender<Event>,
 }
 
 impl Shared {
-    async fn report(&self, fact: Event) {
+    async fn report(&self, event: Event) {
         // The receiver is only gone while the process exits.
-        let _ = self.facts.send(fact).await;
+        let _ = self.events.send(event).await;
     }
 }
 
 /// Starts the tasks, if discovery is configured.
 pub(super) fn start(
     context: &Arc<Context>,
-    facts: &mpsc::Sender<Event>,
-    doubted: watch::Receiver<BTreeSet<String>>,
+    events: &mpsc::Sender<Event>,
+    suspects: watch::Receiver<BTreeSet<String>>,
     lifecycle: watch::Receiver<Lifecycle>,
     tasks: &TaskTracker,
 ) {
     let Some(method) = context.config.cluster.discovery().cloned() else { return };
     let session = Session::new(&context.config.site.aws);
-    let shared = Arc::new(Shared { context: context.clone(), session, facts: facts.clone() });
+    let shared = Arc::new(Shared { context: context.clone(), session, events: events.clone() });
     tasks.spawn(discovery::run(shared.clone(), method));
-    tasks.spawn(instances::run(shared.clone(), doubted));
+    tasks.spawn(instances::run(shared.clone(), suspects));
     tasks.spawn(hooks::run(shared, lifecycle));
 }
 

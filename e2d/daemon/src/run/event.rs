@@ -1,10 +1,10 @@
-//! What observers and hands tell the mind.
+//! The events that observers and the executor send to the reconciler.
 
-use super::agree::Sum;
 use crate::admin::order::{Receipt, Request};
 use crate::metrics::Drilled;
 use e2d_core::action::Action;
 use e2d_core::cloud::Listing;
+use e2d_core::divergence::HashReport;
 use e2d_core::id::{MemberId, NodeId, Revision};
 use e2d_core::interview::Testimony;
 use e2d_core::lifecycle::Readiness;
@@ -18,24 +18,24 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-/// One observation, or the end of one act.
+/// An observation, a request, or the outcome of an action.
 #[derive(Debug)]
 pub(super) enum Event {
-    /// A look at our etcd.
-    Etcd(Box<EtcdLook>),
-    /// Our etcd ended.
+    /// The local etcd was polled.
+    Etcd(Box<EtcdPoll>),
+    /// The local etcd exited.
     Exited(ExitCause),
-    /// A look at the store.
+    /// The backup store was polled.
     Store {
-        /// How many looks had been asked for when it began.
+        /// The number of the latest poll request when this poll started.
         asked: u64,
-        /// What it showed.
-        look: Box<Result<StoreLook, Trouble>>,
+        /// The result.
+        poll: Box<Result<StorePoll, Trouble>>,
     },
-    /// What the cloud calls this machine.
+    /// This machine's name at the cloud provider.
     Machine(String),
-    /// Machines that the cloud says are gone for good.
-    Ended(BTreeSet<String>),
+    /// Machines that the cloud program reports as terminated.
+    Terminated(BTreeSet<String>),
     /// This instance's availability zone.
     Zone(String),
     /// The zones of all discovered instances.
@@ -46,58 +46,48 @@ pub(super) enum Event {
     Instances(Result<Listing, String>),
     /// This instance is being terminated.
     Terminating {
-        /// Why.
+        /// The source of the notice.
         cause: &'static str,
         /// How long etcd may keep serving.
         grace: Duration,
     },
     /// The termination notice was withdrawn.
     TerminationCancelled,
-    /// What gossip knows.
+    /// The gossip view changed.
     Gossip(Arc<View>),
-    /// Another node asks about its disk.
+    /// A peer asks for a startup check, which detects a rolled-back disk.
     Question(Incoming),
-    /// A witness answered our question.
+    /// A peer answered this node's startup check.
     Testimony(NodeId, Testimony),
-    /// A look at the data directory.
+    /// The data directory was inspected.
     Data(DataDir),
-    /// An act has ended.
-    Done {
-        /// On which track.
-        track: Track,
-        /// What was to be done.
-        action: Box<Action>,
-        /// How it went.
-        outcome: Outcome,
-    },
-    /// Somebody orders something.
-    Order(Request),
-    /// Leadership was to be handed over on somebody's order.
-    HandedOver {
-        /// The order.
+    /// An action finished.
+    Done { track: Track, action: Box<Action>, outcome: Outcome },
+    /// An operator request arrived.
+    Request(Request),
+    /// A leadership transfer that an operator requested finished.
+    LeaderMoved {
         request: Request,
-        /// To whom.
-        heir: MemberId,
-        /// How it went.
+        /// The intended leader.
+        successor: MemberId,
         outcome: Result<(), String>,
     },
-    /// Our keyspace was summed, or could not be.
-    Summed {
-        /// The sum.
-        sum: Option<Sum>,
-        /// How long it took.
+    /// Hashing the local keyspace finished.
+    Hashed {
+        /// `None` if it failed.
+        hash: Option<HashReport>,
         took: Duration,
     },
-    /// The record of changes has got on, or cannot.
-    Recorded(Recorded),
-    /// Certificates and keys are to be read again.
+    /// The delta writer made progress, or stalled.
+    DeltaProgress(DeltaProgress),
+    /// SIGHUP: reload certificates and keys.
     Reload,
-    /// So many bytes of a restore are written.
+    /// The number of bytes that the current restore has written.
     Restoring(u64),
-    /// The process is to stop.
+    /// SIGTERM or SIGINT: shut down gracefully.
     Stop,
-    /// The process is to execute its own program again.
-    Again,
+    /// SIGUSR2: re-exec the binary.
+    Reexec,
 }
 
 /// This node's state, for the lifecycle hooks.
@@ -109,95 +99,95 @@ pub(super) enum Lifecycle {
     Drained,
 }
 
-/// How far the record of changes is.
+/// The progress of the delta writer.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Recorded {
+pub(super) enum DeltaProgress {
     /// The store has all changes up to this revision.
     Through(Revision),
-    /// It had to begin anew at this revision.
-    Anew(Revision),
-    /// It does not go on now, for this reason; the store has what was there before, up to this revision.
-    Stuck(Revision, String),
+    /// The chain broke, and a new one starts at this revision.
+    Restarted(Revision),
+    /// Uploads after this revision are failing with this error.
+    Stalled(Revision, String),
 }
 
-/// What one look at the store showed.
+/// The result of polling the backup store.
 #[derive(Debug)]
-pub(super) struct StoreLook {
-    /// What the core is told.
+pub(super) struct StorePoll {
+    /// The input for the core.
     pub(super) view: StoreView,
-    /// When the newest verified archive was taken, by its taker's clock: for people.
+    /// When the newest verified snapshot was taken, by its writer's clock. For display only.
     pub(super) verified_at: Option<jiff::Timestamp>,
-    /// The last drill with an archive of ours.
+    /// The last restore drill of this lineage.
     pub(super) drilled: Option<Drilled>,
-    /// How many archives were not looked at: there are too many.
+    /// The number of snapshots beyond the listing limit.
     pub(super) left_out: u32,
-    /// With which key the lineage object was marked.
-    pub(super) mark: Mark,
+    /// The key that signed the lineage object.
+    pub(super) mark: OwnerKey,
 }
 
-/// With which gossip key the lineage object was marked.
+/// The gossip key that produced the lineage object's owner MAC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mark {
-    /// The one that seals.
+pub(super) enum OwnerKey {
+    /// The current key.
     Newest,
-    /// One that only opens: keys are being changed.
-    Former,
-    /// The one that everybody knows: this cluster's, if it ran without keys before, or anybody's.
+    /// The previous key, during a rotation.
+    Previous,
+    /// The well-known key of clusters without TLS, which proves nothing.
     Keyless,
-    /// None that this cluster knows.
-    Strange,
+    /// An unknown key.
+    Unknown,
 }
 
-/// How an act ended.
+/// The result of an action.
 #[derive(Debug)]
 pub(super) enum Outcome {
-    /// Done.
+    /// The action succeeded.
     Done,
-    /// etcd runs.
+    /// etcd was started.
     Started(Gate),
     /// A learner was added.
     Added(MemberId),
-    /// An archive was taken and verified.
+    /// A snapshot was taken and verified.
     Archived(Box<Receipt>),
     /// A member was defragmented.
     Defragmented(Defragmented),
-    /// A backup was restored for practice; what came of it.
-    Drilled(String),
-    /// Not done: another node wrote first, and what it wrote is seen next.
-    Overtaken(String),
-    /// Not done, or nobody knows.
+    /// A restore drill finished with this result.
+    Drilled { message: String, passed: bool },
+    /// Another node won a conditional write.
+    Conflict(String),
+    /// The action failed, or its result is unknown.
     Failed(String),
 }
 
-/// What one look at our etcd showed.
+/// The result of polling the local etcd.
 #[derive(Debug, Default)]
-pub(super) struct EtcdLook {
-    /// When it began: what it showed may be as old as that.
+pub(super) struct EtcdPoll {
+    /// When the poll started.
     pub(super) at: Moment,
-    /// Its status, if it answered.
+    /// etcd's status, if it responded.
     pub(super) status: Option<Status>,
     /// Whether that status came from the metrics of a learner that serves no clients yet.
     pub(super) unpublished: bool,
-    /// Whether it answered that it does not know who asks.
+    /// Whether etcd demanded authentication.
     pub(super) locked: bool,
-    /// Whether it has raised its alarm over members that differ, if it answered.
-    pub(super) differs: Option<bool>,
-    /// Which members' alarms over their quota are raised, if it answered.
+    /// Whether the CORRUPT alarm is raised, if etcd responded.
+    pub(super) corrupt: Option<bool>,
+    /// The members with a NOSPACE alarm, if etcd responded.
     pub(super) full: Option<BTreeSet<MemberId>>,
-    /// How large its database is, if its metrics came.
+    /// The database size, if metrics were scraped.
     pub(super) space: Option<Space>,
-    /// How many bytes are free on the file system of its data.
+    /// Free space on the data directory's file system.
     pub(super) free_bytes: Option<u64>,
-    /// Its members, if it has a quorum.
+    /// The member list, if there is a quorum.
     pub(super) members: Option<Vec<Member>>,
-    /// Since when it leads and is listened to; `None`: its silence about others means nothing.
+    /// Since when etcd has been leader and continuously polled. If `None`, a gap in `heard` proves nothing.
     pub(super) listening_since: Option<Moment>,
-    /// When it last heard from each member, as the leader.
+    /// When the leader last heard from each member.
     pub(super) heard: BTreeMap<MemberId, Moment>,
-    /// The digest of its keyspace, while it is gated.
+    /// The keyspace hash, while etcd is closed to clients.
     pub(super) hash: Option<KvHash>,
-    /// The marker of the last restore, empty if there is none, while it is gated; `None` when not looked.
+    /// The restore marker, or empty if there is none. Read only while etcd is closed to clients.
     pub(super) marker: Option<String>,
-    /// How long it has made no progress.
+    /// How long etcd has made no progress.
     pub(super) stalled: Duration,
 }

@@ -1,12 +1,13 @@
-//! Gossip, as the mind uses it: what this node tells, whom it sees, whom it asks.
+//! Connects the reconciler to gossip: publishes this node's state, ingests that of peers, and sends startup checks.
 //!
-//! A node speaks under its disk's id. When the disk takes another id, the old voice leaves and a new
-//! one begins, under a new boot id.
+//! A session runs under the node ID on the disk. When that ID changes, the session leaves and a new one starts with a
+//! new boot ID.
 
-use super::agree::Sum;
 use super::context::Context;
 use super::event::Event;
+use crate::run::code::Code;
 use bytes::Bytes;
+use e2d_core::divergence::HashReport;
 use e2d_core::hold::Order;
 use e2d_core::id::{BootId, NodeId};
 use e2d_core::interview::{self, Question, Testimony};
@@ -22,44 +23,44 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_util::task::TaskTracker;
 
-/// The topic of a node's word.
-const WORD: u8 = 1;
-/// The topic of its copy of the lineage object.
-const COPY: u8 = 2;
-/// The topic of the last order to hold, or to release.
+/// Topic: the node's state.
+const NODE_STATE: u8 = 1;
+/// Topic: its copy of the lineage object.
+const LINEAGE: u8 = 2;
+/// Topic: the latest hold or release.
 const HOLD: u8 = 3;
-/// The topic of the sum of its keyspace.
-const SUM: u8 = 4;
-/// How long one round of questions goes on before it is begun anew with what is known then.
+/// Topic: its keyspace hash.
+const HASH: u8 = 4;
+/// The timeout and retry interval of startup checks.
 const ROUND: Duration = Duration::from_secs(2);
-/// How often names of seeds are resolved again while somebody is missing.
-const RESOLVE_EVERY: Duration = Duration::from_secs(10);
+/// How often seed hostnames are resolved.
+const RESOLVE_INTERVAL: Duration = Duration::from_secs(10);
 
-/// This node's voice.
+/// The reconciler's handle to gossip.
 pub(super) struct GossipHandle {
     context: Arc<Context>,
-    facts: mpsc::Sender<Event>,
+    events: mpsc::Sender<Event>,
     tasks: TaskTracker,
-    voice: Option<Voice>,
+    session: Option<Session>,
     asked: Option<(u64, tokio::time::Instant)>,
 }
 
-struct Voice {
+struct Session {
     node: NodeId,
     gossip: Gossip,
-    told: BTreeMap<u8, Bytes>,
+    published: BTreeMap<u8, Bytes>,
     copy: Option<(e2d_core::id::Nonce, Bytes)>,
 }
 
 impl GossipHandle {
-    pub(super) fn new(context: Arc<Context>, facts: mpsc::Sender<Event>, tasks: TaskTracker) -> Self {
-        Self { context, facts, tasks, voice: None, asked: None }
+    pub(super) fn new(context: Arc<Context>, events: mpsc::Sender<Event>, tasks: TaskTracker) -> Self {
+        Self { context, events, tasks, session: None, asked: None }
     }
 
-    /// Speaks as this disk from now on. Returns the boot id to be known by, if the voice is new.
-    pub(super) async fn speak_as(&mut self, world: &World) -> Result<Option<BootId>, StartError> {
+    /// Starts a session for the current node ID if there is none. Returns the boot ID of a new session.
+    pub(super) async fn ensure_session(&mut self, world: &World) -> Result<Option<BootId>, StartError> {
         let Some(node) = world.node() else { return Ok(None) };
-        if self.voice.as_ref().is_some_and(|voice| voice.node == node) {
+        if self.session.as_ref().is_some_and(|session| session.node == node) {
             return Ok(None);
         }
         self.leave().await;
@@ -68,58 +69,69 @@ impl GossipHandle {
         let engine = Settings { node, boot, addr: listen, keys: self.context.keyring(), timing: Timing::default() };
         let settings = ShellSettings { engine, listen, epoch: self.context.epoch() };
         let (gossip, incoming) = Gossip::start(settings).await?;
-        self.tasks.spawn(forward_views(gossip.view(), self.facts.clone()));
-        self.tasks.spawn(forward_questions(incoming, self.facts.clone()));
+        self.tasks.spawn(forward_views(gossip.view(), self.events.clone()));
+        self.tasks.spawn(forward_questions(incoming, self.events.clone()));
         let known = world.recall.addresses.values().filter_map(|addr| addr.parse().ok()).collect();
-        self.tasks.spawn(seek(self.context.clone(), gossip.clone(), known));
-        self.voice = Some(Voice { node, gossip, told: BTreeMap::new(), copy: None });
+        self.tasks.spawn(update_seeds(self.context.clone(), gossip.clone(), known));
+        self.session = Some(Session { node, gossip, published: BTreeMap::new(), copy: None });
         Ok(Some(boot))
     }
 
-    /// Seals and opens with other keys from now on.
+    /// Switches to new gossip keys.
     pub(super) async fn rekey(&self, keys: Keyring) {
-        if let Some(voice) = &self.voice {
-            voice.gossip.keys(keys).await;
+        if let Some(session) = &self.session {
+            session.gossip.keys(keys).await;
         }
     }
 
-    /// Tells the others that this node goes.
+    /// Announces that this node is leaving, and ends the session.
     pub(super) async fn leave(&mut self) {
-        if let Some(voice) = self.voice.take() {
-            voice.gossip.leave().await;
+        if let Some(session) = self.session.take() {
+            session.gossip.leave().await;
         }
     }
 
-    /// Tells what has changed.
-    pub(super) async fn tell(&mut self, world: &World, plan: &Plan, order: Option<&Order>, sum: Option<&Sum>) {
-        let Some(voice) = &mut self.voice else { return };
-        let mut items = vec![(WORD, Bytes::from(plan.word.encode()))];
+    /// Publishes the topics that changed.
+    pub(super) async fn publish(
+        &mut self,
+        world: &World,
+        plan: &Plan,
+        hold: Option<&Order>,
+        hash: Option<&HashReport>,
+    ) {
+        let Some(session) = &mut self.session else { return };
+        let mut items = vec![(NODE_STATE, Bytes::from(plan.word.encode()))];
         if let Some(lineage) = world.lineage() {
-            if voice.copy.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
-                voice.copy = Some((lineage.nonce, lineage.encode("").into()));
+            if session.copy.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
+                session.copy = Some((lineage.nonce, lineage.encode("").into()));
                 if world.policy.discovers {
                     self.context
                         .recorded
                         .send_replace(member_addresses(lineage, self.context.config.network.gossip().port()));
                 }
             }
-            items.extend(voice.copy.iter().map(|(_, copy)| (COPY, copy.clone())));
+            items.extend(session.copy.iter().map(|(_, copy)| (LINEAGE, copy.clone())));
         }
-        items.extend(order.map(|order| (HOLD, order.encode().into())));
-        items.extend(sum.map(|sum| (SUM, sum.encode().into())));
+        items.extend(hold.map(|hold| (HOLD, hold.encode().into())));
+        items.extend(hash.map(|hash| (HASH, hash.encode().into())));
         for (topic, body) in items {
-            if voice.told.get(&topic) != Some(&body) {
-                if let Err(error) = voice.gossip.publish(topic, body.clone()).await {
-                    tracing::warn!(%error, topic, "a word was not told");
+            if session.published.get(&topic) != Some(&body) {
+                if let Err(error) = session.gossip.publish(topic, body.clone()).await {
+                    tracing::warn!(
+                        %error,
+                        topic,
+                        reason = %Code::GossipPublishFailed,
+                        "failed to publish node state to gossip"
+                    );
                 }
-                voice.told.insert(topic, body);
+                session.published.insert(topic, body);
             }
         }
     }
 
-    /// Puts the questions of an interview under way to everybody who may be a member.
-    pub(super) fn ask(&mut self, world: &World) {
-        let (Some(voice), Some(interview), Some(place)) = (&self.voice, &world.interview, world.state.place) else {
+    /// Sends the pending startup check to every node that may be a member.
+    pub(super) fn send_startup_check(&mut self, world: &World) {
+        let (Some(session), Some(interview), Some(place)) = (&self.session, &world.interview, world.state.place) else {
             self.asked = None;
             return;
         };
@@ -128,23 +140,23 @@ impl GossipHandle {
             return;
         }
         self.asked = Some((interview.start, tokio::time::Instant::now()));
-        let question = Question { node: voice.node, boot: world.me.boot, place, start: interview.start };
+        let question = Question { node: session.node, boot: world.me.boot, place, start: interview.start };
         let Ok(body) = serde_json::to_vec(&question).map(Bytes::from) else { return };
-        for to in fellows(world) {
-            let (gossip, facts, body) = (voice.gossip.clone(), self.facts.clone(), body.clone());
+        for to in check_targets(world) {
+            let (gossip, events, body) = (session.gossip.clone(), self.events.clone(), body.clone());
             self.tasks.spawn(async move {
                 let Ok((from, body)) = gossip.ask(to, body, ROUND).await else { return };
                 if let Ok(testimony) = serde_json::from_slice::<Testimony>(&body) {
-                    let _ = facts.send(Event::Testimony(from.node, testimony)).await;
+                    let _ = events.send(Event::Testimony(from.node, testimony)).await;
                 }
             });
         }
     }
 
-    /// Answers a question. What the answer rests on is durable by now.
+    /// Answers a peer's startup check. The caller must have persisted the check first.
     pub(super) async fn answer(&self, incoming: &Incoming, testimony: &Testimony) {
-        let (Some(voice), Ok(body)) = (&self.voice, serde_json::to_vec(testimony)) else { return };
-        voice.gossip.answer(incoming, body.into()).await;
+        let (Some(session), Ok(body)) = (&self.session, serde_json::to_vec(testimony)) else { return };
+        session.gossip.answer(incoming, body.into()).await;
     }
 }
 
@@ -154,9 +166,8 @@ fn member_addresses(lineage: &Lineage, gossip_port: u16) -> BTreeSet<SocketAddr>
     peers.map(|peer| SocketAddr::new(peer.ip(), gossip_port)).collect()
 }
 
-/// Where those may be who know this disk: its fellow members, at their last addresses, and whoever is
-/// there.
-fn fellows(world: &World) -> BTreeSet<SocketAddr> {
+/// Returns the last known addresses of the other members, and those of all visible nodes.
+fn check_targets(world: &World) -> BTreeSet<SocketAddr> {
     let Some(place) = world.state.place else { return BTreeSet::new() };
     let nodes = interview::fellows(world, &place).nodes;
     let mut to: BTreeSet<SocketAddr> = world.visible().map(|(_, peer)| peer.addr).collect();
@@ -164,21 +175,21 @@ fn fellows(world: &World) -> BTreeSet<SocketAddr> {
     to
 }
 
-/// What was heard last of each node on each topic, as it came: it is not read again.
-pub(super) type Heard = BTreeMap<(NodeId, u8), Bytes>;
+/// The last payload per node and topic, kept to avoid decoding it again.
+pub(super) type PayloadCache = BTreeMap<(NodeId, u8), Bytes>;
 
-/// What the others tell that is not about the world as the core knows it.
+/// Gossip items that the reconciler handles itself.
 #[derive(Debug, Default)]
-pub(super) struct Told {
-    /// Orders to hold or to release.
-    pub(super) orders: Vec<Order>,
-    /// Sums of keyspaces, by whose they are.
-    pub(super) sums: Vec<(NodeId, Sum)>,
+pub(super) struct Received {
+    /// Holds and releases.
+    pub(super) holds: Vec<Order>,
+    /// Keyspace hashes by node.
+    pub(super) hashes: Vec<(NodeId, HashReport)>,
 }
 
-/// Takes in what gossip knows.
-pub(super) fn take_in(world: &mut World, view: &View, heard: &mut Heard) -> Told {
-    let mut told = Told::default();
+/// Applies a gossip view to the world.
+pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -> Received {
+    let mut received = Received::default();
     let me = world.node();
     let others = || view.peers.iter().filter(|status| Some(status.peer.node) != me);
     let gone: Vec<NodeId> =
@@ -186,35 +197,35 @@ pub(super) fn take_in(world: &mut World, view: &View, heard: &mut Heard) -> Told
     for node in gone {
         world.forget_peer(node);
     }
-    for status in one_a_node(others()).into_values() {
+    for status in one_per_node(others()).into_values() {
         let peer = status.peer;
         world.see_peer(peer.node, peer.boot, peer.addr, status.state != State::Down, status.last_heard);
     }
-    let before = std::mem::take(heard);
+    let before = std::mem::take(cache);
     for item in view.items.iter().filter(|item| Some(item.origin) != me) {
         let key = (item.origin, item.topic);
         let old = before.get(&key) == Some(&item.body);
-        heard.insert(key, item.body.clone());
+        cache.insert(key, item.body.clone());
         let peer = world.peers.get(&item.origin);
         let current = peer.is_some_and(|peer| peer.boot == item.boot);
         match item.topic {
-            WORD if old && peer.is_some_and(|peer| peer.word.is_some()) => {}
-            COPY if old && world.copies.contains_key(&item.origin) => {}
-            WORD if current => match Word::decode(&item.body) {
-                Ok(said) => world.hear_word(item.origin, said),
-                Err(error) => tracing::debug!(%error, node = %item.origin, "a word that cannot be read"),
+            NODE_STATE if old && peer.is_some_and(|peer| peer.word.is_some()) => {}
+            LINEAGE if old && world.copies.contains_key(&item.origin) => {}
+            NODE_STATE if current => match Word::decode(&item.body) {
+                Ok(state) => world.hear_word(item.origin, state),
+                Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's node state"),
             },
-            COPY => match Lineage::decode(&item.body) {
+            LINEAGE => match Lineage::decode(&item.body) {
                 Ok((copy, _)) => world.hear_copy(item.origin, copy),
-                Err(error) => tracing::debug!(%error, node = %item.origin, "a lineage copy that cannot be read"),
+                Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's lineage object"),
             },
             HOLD => match Order::decode(&item.body) {
-                Ok(order) => told.orders.push(order),
-                Err(error) => tracing::debug!(%error, node = %item.origin, "an order to hold that cannot be read"),
+                Ok(hold) => received.holds.push(hold),
+                Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's hold"),
             },
-            SUM if current => match Sum::decode(&item.body) {
-                Ok(sum) => told.sums.push((item.origin, sum)),
-                Err(error) => tracing::debug!(%error, node = %item.origin, "a sum that cannot be read"),
+            HASH if current => match HashReport::decode(&item.body) {
+                Ok(hash) => received.hashes.push((item.origin, hash)),
+                Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's keyspace hash"),
             },
             _ => {}
         }
@@ -222,45 +233,45 @@ pub(super) fn take_in(world: &mut World, view: &View, heard: &mut Heard) -> Told
     let mut clones = view.cloned.iter().flat_map(|(one, other)| [one, other]);
     let clone = clones.rfind(|peer| Some(peer.node) == me && peer.addr != view.me.addr);
     world.clone_at = clone.map(|peer| peer.addr);
-    told
+    received
 }
 
-/// Of several processes of one node the one that lives, else one that may, else the last that lived: with one row a process, a node that
-/// starts again would never be steady.
-fn one_a_node<'a>(peers: impl Iterator<Item = &'a PeerStatus>) -> BTreeMap<NodeId, &'a PeerStatus> {
-    let order = |status: &PeerStatus| {
+/// Picks one process per node: alive, else suspect, else the last to go down. Otherwise a restarted node would flap
+/// between its old and new entries.
+fn one_per_node<'a>(peers: impl Iterator<Item = &'a PeerStatus>) -> BTreeMap<NodeId, &'a PeerStatus> {
+    let rank = |status: &PeerStatus| {
         let life = [State::Down, State::Suspect, State::Alive].iter().position(|state| *state == status.state);
         (life, status.since)
     };
     let mut rows: BTreeMap<NodeId, &PeerStatus> = BTreeMap::new();
     for status in peers {
         let row = rows.entry(status.peer.node).or_insert(status);
-        if order(status) > order(row) {
+        if rank(status) > rank(row) {
             *row = status;
         }
     }
     rows
 }
 
-async fn forward_views(mut views: tokio::sync::watch::Receiver<Arc<View>>, facts: mpsc::Sender<Event>) {
+async fn forward_views(mut views: tokio::sync::watch::Receiver<Arc<View>>, events: mpsc::Sender<Event>) {
     loop {
         let view = views.borrow_and_update().clone();
-        if facts.send(Event::Gossip(view)).await.is_err() || views.changed().await.is_err() {
+        if events.send(Event::Gossip(view)).await.is_err() || views.changed().await.is_err() {
             return;
         }
     }
 }
 
-async fn forward_questions(mut incoming: mpsc::Receiver<Incoming>, facts: mpsc::Sender<Event>) {
+async fn forward_questions(mut incoming: mpsc::Receiver<Incoming>, events: mpsc::Sender<Event>) {
     while let Some(question) = incoming.recv().await {
-        if facts.send(Event::Question(question)).await.is_err() {
+        if events.send(Event::Question(question)).await.is_err() {
             return;
         }
     }
 }
 
-/// Looks for the other nodes, for ever: by the configured addresses and names, and where they were last.
-async fn seek(context: Arc<Context>, gossip: Gossip, known: BTreeSet<SocketAddr>) {
+/// Keeps the gossip seeds current: configured, discovered and last known addresses.
+async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<SocketAddr>) {
     use crate::config::address::SeedHost;
     let mut names: BTreeMap<String, BTreeSet<SocketAddr>> = BTreeMap::new();
     let mut view = gossip.view();
@@ -278,21 +289,21 @@ async fn seek(context: Arc<Context>, gossip: Gossip, known: BTreeSet<SocketAddr>
         seeds.into_iter().filter(|seed| *seed != context.config.network.gossip()).collect()
     };
     loop {
-        // What is known without asking anybody comes first: names may take long, or never resolve (S17).
+        // Use known addresses first, because DNS may be slow or down (S17).
         gossip.seeds(all(&names)).await;
         for seed in context.config.cluster.seeds() {
-            // A name that does not resolve now keeps the addresses that it had.
+            // A name that fails to resolve keeps its previous addresses.
             let SeedHost::Name(name) = &seed.host else { continue };
             let asked = tokio::net::lookup_host((name.as_str(), seed.port));
             match tokio::time::timeout(Duration::from_secs(5), asked).await {
                 Ok(Ok(found)) => drop(names.insert(name.clone(), found.collect())),
-                Ok(Err(error)) => tracing::debug!(%error, name, "a seed's name does not resolve"),
-                Err(_) => tracing::debug!(name, "no answer about a seed's name"),
+                Ok(Err(error)) => tracing::debug!(%error, name, "failed to resolve seed"),
+                Err(_) => tracing::debug!(name, "timed out resolving seed"),
             }
         }
         gossip.seeds(all(&names)).await;
         tokio::select! {
-            () = tokio::time::sleep(RESOLVE_EVERY) => {}
+            () = tokio::time::sleep(RESOLVE_INTERVAL) => {}
             _ = discovered.changed() => {}
             _ = recorded.changed() => {}
             gone = async { while view.changed().await.is_ok() {} } => return gone,
@@ -306,7 +317,7 @@ mod tests {
     use e2d_core::time::Moment;
     use e2d_gossip::Peer;
 
-    /// S13 S20: who starts again elsewhere has two rows in gossip's view for a while, and is one node all the same.
+    /// S13 S20: a node that restarts at another address briefly has two gossip entries, but counts once.
     #[test]
     fn of_several_processes_of_a_node_one_counts() {
         let process = |node: u64, boot: u64, state: State, since: u64| {
@@ -318,19 +329,19 @@ mod tests {
             (process(1, 1, State::Suspect, 10), process(1, 2, State::Down, 30), process(1, 3, State::Down, 40));
         let other = process(2, 4, State::Alive, 20);
         for seen in [[lives, died, other], [other, died, lives], [died, lives, other]] {
-            let rows = one_a_node(seen.iter());
+            let rows = one_per_node(seen.iter());
             assert_eq!((rows[&NodeId(1)], rows[&NodeId(2)], rows.len()), (&lives, &other, 2), "{seen:?}");
         }
         let fresh = process(1, 5, State::Alive, 5);
         for seen in [[fresh, lives], [lives, fresh]] {
             assert_eq!(
-                one_a_node(seen.iter())[&NodeId(1)],
+                one_per_node(seen.iter())[&NodeId(1)],
                 &fresh,
                 "the former one is dying, however late it is noticed"
             );
         }
         for seen in [[died, died_later], [died_later, died]] {
-            assert_eq!(one_a_node(seen.iter())[&NodeId(1)], &died_later, "the last that lived");
+            assert_eq!(one_per_node(seen.iter())[&NodeId(1)], &died_later, "the last that lived");
         }
     }
 }

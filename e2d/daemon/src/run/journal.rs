@@ -1,4 +1,4 @@
-//! The decision log: every act with its reason and its outcome, one JSON line each, bounded.
+//! The decision log: one JSON line per action, wait or operator request, rotated by size.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use serde::{Deserialize, Serialize};
@@ -6,59 +6,49 @@ use std::fs::OpenOptions;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 
-/// The size at which the log begins anew; the one before is kept beside it.
-const LARGEST_BYTES: u64 = 1024 * 1024;
+/// The size at which the log is rotated. One previous file is kept.
+const MAX_BYTES: u64 = 1024 * 1024;
 
 /// One line of the decision log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Entry {
-    /// When, for people.
+    /// The wall-clock time, for display only.
     pub(crate) at: jiff::Timestamp,
-    /// Which decision asked for it.
+    /// The name of the decision.
     pub(crate) decision: String,
-    /// What was done, in a sentence with its values.
+    /// The action, or what is being waited for.
     pub(crate) act: String,
-    /// How it ended: `done`, or why not.
+    /// `done`, `waits`, or a description of the result.
     pub(crate) outcome: String,
+    /// The reason codes of a wait, refusal or failure. Strings, because a newer e2d may have written them.
+    #[serde(default)]
+    pub(crate) reasons: Vec<String>,
 }
 
-/// A text without the numbers that stand alone in it, such as seconds and counts: what says whether a sentence
-/// says something new. Ids have letters or are longer.
-pub(crate) fn gist(text: &str) -> String {
-    let is_count = |word: &str| {
-        let digits = word.trim_matches(|c: char| !c.is_ascii_alphanumeric());
-        (1..=12).contains(&digits.len()) && digits.chars().all(|c| c.is_ascii_digit() || c == '.')
-    };
-    let words = text.split_inclusive([' ', '\n']).map(|word| if is_count(word) { "# " } else { word });
-    words.collect()
-}
-
-/// Where the log lies.
+/// A handle to the log file.
 #[derive(Debug, Clone)]
 pub(crate) struct Journal {
     path: Utf8PathBuf,
 }
 
 impl Journal {
-    /// The log in our folder.
+    /// Locates the log in the state directory.
     pub(crate) fn new(home: &Utf8Path) -> Self {
         Self { path: home.join("decisions.log") }
     }
 
-    /// Adds a line.
-    pub(crate) fn note(&self, entry: &Entry) -> io::Result<()> {
-        if std::fs::metadata(&self.path).is_ok_and(|meta| meta.len() > LARGEST_BYTES) {
+    /// Appends an entry.
+    pub(crate) fn append(&self, entry: &Entry) -> io::Result<()> {
+        if std::fs::metadata(&self.path).is_ok_and(|meta| meta.len() > MAX_BYTES) {
             std::fs::rename(&self.path, self.path.with_extension("log.1"))?;
         }
         let mut line = serde_json::to_vec(entry)?;
         line.push(b'\n');
         OpenOptions::new().create(true).append(true).mode(0o600).open(&self.path)?.write_all(&line)
     }
-}
 
-impl Journal {
-    /// The newest `last` lines that speak of `about`, oldest first. A line that cannot be read, as a
-    /// crash may leave it, is passed over; a log that is not there is empty.
+    /// Returns the newest `last` entries that contain `about`, oldest first. Skips malformed lines, which a crash can
+    /// leave. A missing log is empty.
     pub(crate) fn read(&self, about: Option<&str>, last: usize) -> io::Result<Vec<Entry>> {
         let mut entries = Vec::new();
         for path in [self.path.with_extension("log.1"), self.path.clone()] {
@@ -80,32 +70,36 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_passing_second_is_no_news() {
-        let said =
-            |seconds| format!("member 00000000000000{seconds} may be dead, but etcd misses it for {seconds} of 300 s");
-        assert_ne!(gist(&said(41)), gist(&said(42)), "an id is no count");
-        let wait = |seconds: f32| format!("the next follows in {seconds:.1} s: 2 of 3 are here\nbirth: waits");
-        assert_eq!(gist(&wait(4.5)), gist(&wait(10.0)));
-        assert_ne!(gist("2 of 3 are here"), gist("2 of 3 are gone"));
+    fn entries_with_and_without_reasons_are_read() {
+        let dir = tempfile::tempdir().unwrap();
+        let journal = Journal::new(Utf8Path::from_path(dir.path()).unwrap());
+        let old = r#"{"at":"2025-01-01T00:00:00Z","decision":"birth","act":"x","outcome":"waits"}"#;
+        std::fs::write(&journal.path, format!("{old}\n")).unwrap();
+        let old = journal.read(None, 9).unwrap().remove(0);
+        assert_eq!(old.reasons.len(), 0);
+        let new = Entry { reasons: vec!["FromTheFuture".into()], ..old };
+        journal.append(&new).unwrap();
+        assert_eq!(journal.read(Some("FromTheFuture"), 9).unwrap(), [new]);
     }
 
     #[test]
     fn it_stays_bounded_and_keeps_the_newest() {
-        let folder = tempfile::tempdir().unwrap();
-        let journal = Journal::new(Utf8Path::from_path(folder.path()).unwrap());
+        let dir = tempfile::tempdir().unwrap();
+        let journal = Journal::new(Utf8Path::from_path(dir.path()).unwrap());
         let entry = |n: usize| Entry {
             at: jiff::Timestamp::UNIX_EPOCH,
             decision: "birth".into(),
             act: format!("act {n} {}", "x".repeat(10_000)),
             outcome: "done".into(),
+            reasons: vec![],
         };
-        (0..400).for_each(|n| journal.note(&entry(n)).unwrap());
-        let size = |name: &str| std::fs::metadata(folder.path().join(name)).unwrap().len();
-        assert!(size("decisions.log") + size("decisions.log.1") < 3 * LARGEST_BYTES);
+        (0..400).for_each(|n| journal.append(&entry(n)).unwrap());
+        let size = |name: &str| std::fs::metadata(dir.path().join(name)).unwrap().len();
+        assert!(size("decisions.log") + size("decisions.log.1") < 3 * MAX_BYTES);
         assert_eq!(journal.read(Some("act 398 "), 9).unwrap().len(), 1);
         let read = journal.read(None, 2).unwrap();
         assert_eq!(read.iter().map(|entry| &entry.act[..7]).collect::<Vec<_>>(), ["act 398", "act 399"]);
-        let newest = std::fs::read_to_string(folder.path().join("decisions.log")).unwrap();
+        let newest = std::fs::read_to_string(dir.path().join("decisions.log")).unwrap();
         assert!(newest.lines().last().unwrap().contains("act 399"));
     }
 }

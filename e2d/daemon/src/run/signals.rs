@@ -1,9 +1,13 @@
-//! Signals, none of which is lost: not before the mind lives, and not while the program is executed again.
+//! Signal handling that covers startup and re-exec.
 //!
-//! What a signal has set off in this process ends with it at `execve`, but a signal that is blocked and pending stays
-//! so (POSIX, `exec`; signal(7)). An order to stop that comes too late for this program is left pending for the next.
+//! A handled signal is forgotten at `execve`, but a blocked, pending one survives (signal(7)). A stop signal that
+//! arrives too late for this process image is therefore left pending for the next.
+//!
+//! Limitation: a signal that arrives between the last check and `execve` is lost if a thread is still blocked then, for
+//! example on a dead network file system.
 
 use super::event::Event;
+use crate::run::code::Code;
 use nix::sys::signal::{SigSet, Signal, raise};
 use std::io;
 use std::sync::Arc;
@@ -11,70 +15,76 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::mpsc;
 
-/// The signals that are listened to. Each ends a process that does not.
+/// The handled signals. By default, each terminates the process.
 const ALL: [Signal; 4] = [Signal::SIGTERM, Signal::SIGINT, Signal::SIGHUP, Signal::SIGUSR2];
 
-/// Which signals this process was sent, in the order of [`ALL`].
+/// Which signals were received, in the order of [`ALL`].
 #[derive(Clone, Default)]
 pub(super) struct Signals([Arc<AtomicBool>; ALL.len()]);
 
 impl Signals {
-    /// Listens from now on, in a process that has no other thread yet. What an earlier program left pending comes now.
+    /// Installs the handlers, and unblocks signals left pending by a re-exec. Call this before starting any thread.
     pub(super) fn listen() -> io::Result<Self> {
         let signals = Self::default();
-        for (signal, sent) in ALL.iter().zip(&signals.0) {
-            signal_hook::flag::register(*signal as i32, sent.clone())?;
+        for (signal, received) in ALL.iter().zip(&signals.0) {
+            signal_hook::flag::register(*signal as i32, received.clone())?;
         }
         SigSet::from_iter(ALL).thread_unblock()?;
         Ok(signals)
     }
 
-    fn sent(&self) -> impl Iterator<Item = Signal> {
-        ALL.into_iter().zip(&self.0).filter(|(_, sent)| sent.load(Ordering::SeqCst)).map(|(signal, _)| signal)
+    fn received(&self) -> impl Iterator<Item = Signal> {
+        ALL.into_iter().zip(&self.0).filter(|(_, received)| received.load(Ordering::SeqCst)).map(|(signal, _)| signal)
     }
 
-    /// From now on signals wait for the program that this thread executes; so does an order to stop that came already,
-    /// and that nobody obeyed. A reload needs no such care: the next program reads everything anew.
+    /// Blocks signals until after the re-exec, and re-raises an unhandled stop. A re-exec implies a reload.
     pub(super) fn keep(&self) {
         let kept = SigSet::from_iter(ALL).thread_block().and_then(|()| {
-            let stop = self.sent().any(|signal| matches!(meaning(signal), Event::Stop));
+            let stop = self.received().any(|signal| matches!(to_event(signal), Event::Stop));
             if stop { raise(Signal::SIGTERM) } else { Ok(()) }
         });
         if let Err(error) = kept {
-            tracing::warn!(%error, "an order to stop that comes now may be lost");
+            tracing::warn!(
+                %error,
+                reason = %Code::InternalError,
+                "failed to block signals; a stop during the re-exec may be lost"
+            );
         }
     }
 }
 
-fn meaning(signal: Signal) -> Event {
+fn to_event(signal: Signal) -> Event {
     match signal {
         Signal::SIGHUP => Event::Reload,
-        Signal::SIGUSR2 => Event::Again,
+        Signal::SIGUSR2 => Event::Reexec,
         _ => Event::Stop,
     }
 }
 
-/// Passes signals on to the mind.
-pub(super) async fn forward(signals: Signals, facts: mpsc::Sender<Event>) {
+/// Forwards signals to the reconciler.
+pub(super) async fn forward(signals: Signals, events: mpsc::Sender<Event>) {
     let [term, int, hup, usr2] = ALL.map(|kind| signal(SignalKind::from_raw(kind as i32)));
     let (Ok(mut term), Ok(mut int), Ok(mut hup), Ok(mut usr2)) = (term, int, hup, usr2) else {
-        tracing::error!("signals cannot be received: this process ends by SIGKILL alone, and etcd runs on");
+        tracing::error!(
+            reason = %Code::InternalError,
+            "failed to install signal handlers; only SIGKILL stops e2d, and it leaves etcd running"
+        );
         return;
     };
-    // Those that came before these four listened.
-    for early in signals.sent() {
-        if facts.send(meaning(early)).await.is_err() {
+    // Replay signals that arrived before these streams existed.
+    for early in signals.received() {
+        if events.send(to_event(early)).await.is_err() {
             return;
         }
     }
     loop {
-        let sent = tokio::select! {
+        let received = tokio::select! {
             _ = term.recv() => Signal::SIGTERM,
             _ = int.recv() => Signal::SIGINT,
             _ = usr2.recv() => Signal::SIGUSR2,
             _ = hup.recv() => Signal::SIGHUP,
         };
-        if facts.send(meaning(sent)).await.is_err() {
+        if events.send(to_event(received)).await.is_err() {
             return;
         }
     }

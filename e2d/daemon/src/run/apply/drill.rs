@@ -1,62 +1,109 @@
-//! Restores a backup for practice, and tells all nodes what came of it.
+//! Runs a scheduled restore drill, and records the result in the backup store.
 
 use super::Executor;
 use crate::drill::{Folder, Held, drill};
 use crate::restore::Backup;
-use crate::run::describe::chain;
+use crate::run::code::Code;
 use crate::run::event::Outcome;
 use e2d_backup::archive::{Drill, DrillResult, record_drill};
 use e2d_backup::catalogue;
 use e2d_core::id::{ArchiveId, Nonce};
 use e2d_core::observe::World;
+use e2d_support::error::chain;
 use std::error::Error;
+
+/// Sets etcd's polling rate. The cluster is active while the plan acts or waits, etcd is not serving, or peers
+/// change.
+pub(super) fn pace_etcd_polling(&mut self, report: &Report) {
+    let peers: Vec<_> = self.world.peers.iter().map(|(node, peer)| (*node, peer.boot, peer.alive)).collect();
+    let busy = self.busy.iter().any(Option::is_some) || !report.lines.is_empty();
+    if busy || !self.world.serves() || peers != self.peers {
+        self.stirred_at = self.world.now;
+        self.peers = peers;
+    }
+    let activity = match (self.is_cluster_idle(), self.has_new_learner()) {
+        (_, true) => Activity::Joining,
+        (false, false) => Activity::Active,
+        (true, false) => Activity::Idle,
+    };
+    let now = (activity, self.changed);
+    self.observers.etcd.send_if_modified(|before| std::mem::replace(before, now) != now);
+}
+
+/// Returns whether this node recently added a learner that is not promoted yet.
+fn has_new_learner(&self) -> bool {
+    let is_new = |(_, at): &(NodeId, Moment)| self.world.now.since(*at) < JOIN_WINDOW;
+    let learns = || self.world.members().is_some_and(|members| members.iter().any(|member| member.learner));
+    self.world.leads() && self.world.sponsored.values().any(is_new) && learns()
+}
+
+pub(super) fn is_cluster_idle(&self) -> bool {
+    self.world.now.since(self.stirred_at) >= IDLE_AFTER
+}
+
+/// Polls the store once for each new lineage object seen in gossip. Bootstrap, in particular, waits for that poll.
+pub(super) fn poll_for_new_lineage(&mut self) {
+    let seen = self.world.stored().map(|(lineage, _)| lineage.nonce);
+    let copies = self.world.copies.values().chain(self.world.lineage());
+    let newest = copies.max_by_key(|copy| (copy.seq, copy.nonce)).map(|copy| copy.nonce);
+    if newest != seen && newest != self.told_of {
+        self.told_of = newest;
+        self.looked += 1;
+    }
+}
+
 use std::time::Duration;
 
-/// How long it may take: a store that gives a byte now and then would hold it up for ever.
-const WITHIN: Duration = Duration::from_hours(6);
+/// The overall timeout. A trickling download would otherwise never end.
+const TIMEOUT: Duration = Duration::from_hours(6);
 
 impl Executor {
-    /// Gives way to a stop at once; what was restored is removed in any case.
+    /// Runs a drill until it finishes or the node stops. The restored data is always deleted.
     pub(super) async fn drill(&self, archive: ArchiveId, world: &World) -> Outcome {
         tokio::select! {
-            done = tokio::time::timeout(WITHIN, self.try_drill(archive, world)) => match done {
-                Ok(Ok(said)) => Outcome::Drilled(said),
+            done = tokio::time::timeout(TIMEOUT, self.try_drill(archive, world)) => match done {
+                Ok(Ok(outcome)) => outcome,
                 Ok(Err(error)) => Outcome::Failed(chain(&*error)),
-                Err(_) => Outcome::Failed(format!("not done within {} hours", WITHIN.as_secs() / 3600)),
+                Err(_) => Outcome::Failed(format!("timed out after {} hours", TIMEOUT.as_secs() / 3600)),
             },
-            () = self.hurry.cancelled() => Outcome::Failed("this node is stopping".to_owned()),
+            () = self.cancel.cancelled() => Outcome::Failed("this node is stopping".to_owned()),
         }
     }
 
-    /// Returns what came of it, in a sentence.
-    async fn try_drill(&self, id: ArchiveId, world: &World) -> Result<String, Box<dyn Error + Send + Sync>> {
-        let store = self.context.store.as_ref().ok_or("there is no store")?;
-        let by = world.node().ok_or("this disk has no identity")?;
+    async fn try_drill(&self, id: ArchiveId, world: &World) -> Result<Outcome, Box<dyn Error + Send + Sync>> {
+        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+        let by = world.node().ok_or("this node has no ID yet")?;
         let (etcd, programs) = (self.context.programs.etcd().await?, self.context.programs.restore().await?);
         let keys = &self.context.archive_keys;
         let contents = catalogue::read(store, keys).await?;
-        let listed = contents.find(id).ok_or("the archive is not in the store any more")?;
-        // As of now: the cluster may have dropped what it held when this was planned.
+        let listed = contents.find(id).ok_or("the snapshot is no longer in the backup store")?;
+        // Use the latest backed-up revision: the one at planning time may have been compacted.
         let (archive, revision) = (&listed.archive, contents.reaches(listed));
         let held = Held::by(&self.client().await?, revision).await?;
-        let folder = Folder::new(&self.context.home)?;
+        let dir = Folder::new(&self.context.home)?;
         let backup = Backup { store, keys, archive, revision };
-        let result = drill(backup, &etcd, &programs, Some(&held), &folder).await;
-        folder.clear().await;
+        let result = drill(backup, &etcd, &programs, Some(&held), &dir).await;
+        dir.clear().await;
         let result = result?;
         let name = archive.name();
-        let said = match &result {
+        let message = match &result {
             DrillResult::Equal(took) => {
-                tracing::info!(archive = %name, %revision, ms = took.total_ms(), "a backup was restored for practice, and holds what the cluster held");
-                format!("it holds what the cluster held, and took {} ms", took.total_ms())
+                tracing::info!(archive = %name, %revision, ms = took.total_ms(), "restore drill passed");
+                format!("passed in {} ms: the restored data matches the cluster", took.total_ms())
             }
             DrillResult::Failed { reason } => {
-                tracing::error!(archive = %name, %revision, reason, "a backup failed when it was restored for practice, and counts no more");
-                format!("the backup failed: {reason}")
+                tracing::error!(
+                    archive = %name,
+                    %revision,
+                    reason,
+                    reason_code = %Code::BackupUnrestorable,
+                    "restore drill failed; the backup no longer counts as verified"
+                );
+                format!("failed: {reason}")
             }
         };
         let drill = Drill { ended_at: jiff::Timestamp::now(), by, revision, result };
         record_drill(&**store, archive, &drill, Nonce(rand::random())).await?;
-        Ok(said)
+        Ok(Outcome::Drilled { message, passed: drill.fault().is_none() })
     }
 }

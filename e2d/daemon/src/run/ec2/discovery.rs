@@ -2,7 +2,7 @@
 
 use super::{Shared, backoff};
 use crate::config::discovery::Discovery;
-use crate::degraded::Code;
+use crate::run::code::Code;
 use crate::run::event::Event;
 use camino::Utf8Path;
 use e2d_core::memory;
@@ -56,6 +56,6 @@ pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
 
 fn save(path: &Utf8Path, addresses: BTreeSet<SocketAddr>) {
     if let Err(error) = durable::write(path, &memory::encode(&Cache { addresses })) {
-        tracing::warn!(%error, %path, "failed to cache discovered peers");
+        tracing::warn!(%error, %path, reason = %Code::LocalWriteFailed, "failed to cache discovered peers");
     }
 }

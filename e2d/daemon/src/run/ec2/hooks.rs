@@ -2,7 +2,7 @@
 
 use super::{Shared, backoff};
 use crate::config::discovery::Hooks;
-use crate::degraded::Code;
+use crate::run::code::Code;
 use crate::run::event::{Event, Lifecycle};
 use e2d_core::lifecycle::Readiness;
 use e2d_ec2::{Error, Transition};
@@ -11,15 +11,15 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-const POLL_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A third of the shortest timeout that a hook can have.
-const HEARTBEAT_EVERY: Duration = Duration::from_secs(10);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a member may wait for its turn under a hook. Up to four others go first, at up to 5 minutes each.
 const HOOK_GRACE: Duration = Duration::from_mins(30);
 /// Half of the two minutes of a spot interruption notice.
 const SPOT_GRACE: Duration = Duration::from_mins(1);
 /// How long Auto Scaling may take to list a new instance.
-const LISTED_WITHIN: Duration = Duration::from_mins(5);
+const LISTING_TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) async fn run(shared: Arc<Shared>, lifecycle: watch::Receiver<Lifecycle>) {
     let (sender, target) = watch::channel(None);
@@ -54,7 +54,7 @@ async fn watch_notices(shared: &Shared, target: watch::Sender<Option<String>>) {
             }
             _ => {}
         }
-        tokio::time::sleep(POLL_EVERY).await;
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
 
@@ -101,7 +101,8 @@ async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::R
             }
             (Transition::Launch, _) => Step::Ignore,
         };
-        let mut interval = if step == Step::Complete { backoff(started, HEARTBEAT_EVERY) } else { HEARTBEAT_EVERY };
+        let mut interval =
+            if step == Step::Complete { backoff(started, HEARTBEAT_INTERVAL) } else { HEARTBEAT_INTERVAL };
         if step != Step::Ignore {
             let result = Box::pin(apply(shared, transition, step, started)).await;
             let problem = result.as_ref().err().map(|error| {
@@ -122,7 +123,7 @@ async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::R
 
 /// Returns whether the transition needs nothing more from e2d.
 async fn apply(shared: &Shared, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
-    let Some(member) = shared.session.membership().await? else { return Ok(started.elapsed() > LISTED_WITHIN) };
+    let Some(member) = shared.session.membership().await? else { return Ok(started.elapsed() > LISTING_TIMEOUT) };
     match (transition, member.state.as_str()) {
         (Transition::Launch, "Pending:Wait") | (Transition::Termination, "Terminating:Wait") => {}
         // IMDS announces the target before the hook starts, for example while a load balancer drains.

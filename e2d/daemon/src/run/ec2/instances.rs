@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 const MAX_INTERVAL: Duration = Duration::from_secs(10);
 
-pub(super) async fn run(shared: Arc<Shared>, mut doubted: watch::Receiver<BTreeSet<String>>) {
+pub(super) async fn run(shared: Arc<Shared>, mut suspects: watch::Receiver<BTreeSet<String>>) {
     let mut changed_at = Instant::now();
     let has_program = shared.context.config.health.cloud_program.is_some();
     let identity = loop {
@@ -32,7 +32,7 @@ pub(super) async fn run(shared: Arc<Shared>, mut doubted: watch::Receiver<BTreeS
     shared.report(Event::Machine(own.clone())).await;
     let mut knows_launch = false;
     loop {
-        let asked = doubted.borrow_and_update().clone();
+        let asked = suspects.borrow_and_update().clone();
         if !asked.is_empty() || !knows_launch {
             let found = Box::pin(describe(&shared, own, &asked)).await;
             if let Some(launch) =
@@ -45,7 +45,7 @@ pub(super) async fn run(shared: Arc<Shared>, mut doubted: watch::Receiver<BTreeS
             let listing = states.map(|states| Listing { asked, states }).map_err(|error| error.to_string());
             shared.report(Event::Instances(listing)).await;
         }
-        match tokio::time::timeout(backoff(changed_at, MAX_INTERVAL), doubted.changed()).await {
+        match tokio::time::timeout(backoff(changed_at, MAX_INTERVAL), suspects.changed()).await {
             Ok(Ok(())) => changed_at = Instant::now(),
             Ok(Err(_)) => return,
             Err(_) => {}

@@ -1,74 +1,75 @@
-//! What is heard of our own etcd.
+//! Handles the local etcd's starts, exits and polls.
 
 use super::Reconciler;
-use crate::run::event::EtcdLook;
+use crate::run::code::Code;
+use crate::run::event::EtcdPoll;
 use e2d_core::action::Kind;
 use e2d_core::observe::{ExitCause, Gate, Process, Seen};
 use e2d_core::plan::republish;
 
 impl Reconciler {
-    /// It was started. Only now is it told when it ends, however soon that is.
-    pub(super) fn started(&mut self, gate: Gate) {
+    /// Records a start, and only then watches for the exit, so that the two cannot be reordered.
+    pub(super) fn on_etcd_started(&mut self, gate: Gate) {
         self.world.started(Process::Running { gate, since: self.world.now });
-        self.hands.watch();
+        self.executor.watch();
     }
 
-    /// It has ended.
-    pub(super) fn exited(&mut self, cause: ExitCause) {
-        tracing::info!(?cause, "etcd ended");
+    /// Records an exit, and inspects the data directory again.
+    pub(super) fn on_etcd_exited(&mut self, cause: ExitCause) {
+        tracing::info!(?cause, "etcd exited");
         if let ExitCause::Failed(why) | ExitCause::Crashed(why) = &cause {
             self.world.failed(Kind::Start, why.clone());
         }
         self.world.exited(Process::Exited { cause, at: self.world.now });
-        self.count().etcd_exits += 1;
+        self.numbers_mut().etcd_exits += 1;
         self.world.data = None;
-        self.hands.inspect();
+        self.inspect_disk();
     }
 
-    /// It was looked at.
-    pub(super) fn learn_etcd(&mut self, look: EtcdLook) {
-        let at = look.at;
-        // A look that began before this etcd did is none of it.
+    /// Applies a poll, and announces readiness the first time etcd serves clients.
+    pub(super) fn on_etcd_poll(&mut self, poll: EtcdPoll) {
+        let at = poll.at;
+        // Ignore a poll that started before the current etcd process did.
         if !matches!(self.world.etcd.process, Process::Running { since, .. } if since <= at) {
             return;
         }
         let claim = self.world.state.place.map(|place| place.claim.to_string());
-        let withheld = look.unpublished && republish::applies(&self.world);
+        let withheld = poll.unpublished && republish::applies(&self.world);
         let etcd = &mut self.world.etcd;
-        let has_data = withheld && look.status.is_some_and(|status| status.index > 0);
+        let has_data = withheld && poll.status.is_some_and(|status| status.index > 0);
         etcd.unpublished = has_data.then(|| Seen { value: etcd.unpublished.map_or(at, |seen| seen.value), at });
-        if let Some(value) = look.status.filter(|_| !withheld) {
+        if let Some(value) = poll.status.filter(|_| !withheld) {
             let before = etcd.status.replace(Seen { value, at });
             if before.is_none_or(|before| before.value.revision != value.revision) {
                 etcd.written_at = Some(at);
             }
         }
-        etcd.locked = look.locked;
-        etcd.stalled = look.stalled;
-        self.world.free_bytes = look.free_bytes;
-        let alarm = look.differs;
-        etcd.listening_since = look.listening_since;
-        etcd.heard.extend(look.heard);
-        etcd.hash = look.hash;
-        etcd.marked = look.marker.map(|marker| claim.is_some_and(|claim| marker.contains(&claim)));
-        if let Some(members) = look.members {
+        etcd.locked = poll.locked;
+        etcd.stalled = poll.stalled;
+        self.world.free_bytes = poll.free_bytes;
+        let alarm = poll.corrupt;
+        etcd.listening_since = poll.listening_since;
+        etcd.heard.extend(poll.heard);
+        etcd.hash = poll.hash;
+        etcd.marked = poll.marker.map(|marker| claim.is_some_and(|claim| marker.contains(&claim)));
+        if let Some(members) = poll.members {
             self.world.see_members(members, at);
         }
         if let Some(alarm) = alarm {
-            self.note_alarm(alarm, at);
+            self.on_corrupt_alarm(alarm, at);
         }
-        if let Some(full) = look.full {
-            self.learn_full(full, at);
+        if let Some(full) = poll.full {
+            self.on_nospace_alarms(full, at);
         }
-        if let Some(space) = look.space {
-            self.learn_space(space, at);
+        if let Some(space) = poll.space {
+            self.on_database_size(space, at);
         }
         self.world.endured();
-        if !self.ready && self.world.serves() && self.world.runs() == Some(Gate::Open) {
-            self.ready = true;
+        if !self.service.ready && self.world.serves() && self.world.runs() == Some(Gate::Open) {
+            self.service.ready = true;
             tracing::info!("Server is ready!");
             if let Err(error) = sd_notify::notify(&[sd_notify::NotifyState::Ready]) {
-                tracing::warn!(%error, "systemd was not told");
+                tracing::warn!(%error, reason = %Code::SystemdNotifyFailed, "failed to notify systemd");
             }
         }
     }

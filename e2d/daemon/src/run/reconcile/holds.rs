@@ -1,42 +1,43 @@
-//! An operator's order to hold: heard, counted down, and kept on the disk.
+//! Receives, counts down and persists holds, which suspend automatic actions.
 
 use super::Reconciler;
-use crate::run::files;
+use crate::disk::files;
+use crate::run::code::Code;
 use e2d_core::hold::{Order, Standing};
 use e2d_core::observe::Hold;
 use e2d_core::time::Moment;
 use std::time::Duration;
 
-/// How long to wait after the disk did not take it.
-const AGAIN_AFTER: Duration = Duration::from_secs(10);
+/// The delay before a failed write is retried.
+const RETRY_DELAY: Duration = Duration::from_secs(10);
 
-/// The order that counts, and what of it is on the disk.
+/// The current hold, and the version of it that is persisted.
 #[derive(Debug)]
 pub(super) struct Holds {
     standing: Standing,
-    kept: Option<Order>,
+    persisted: Option<Order>,
     failed_at: Option<Moment>,
 }
 
 impl Holds {
-    /// What the disk remembers goes on.
-    pub(super) fn new(kept: Option<Order>, now: Moment) -> Self {
+    /// Resumes the persisted hold.
+    pub(super) fn new(persisted: Option<Order>, now: Moment) -> Self {
         let mut standing = Standing::default();
-        if let Some(order) = kept.clone() {
+        if let Some(order) = persisted.clone() {
             standing.take(order, now);
         }
-        Self { standing, kept, failed_at: None }
+        Self { standing, persisted, failed_at: None }
     }
 
-    /// The order as it is to be told now.
-    pub(super) fn told(&self, now: Moment) -> Option<Order> {
+    /// Returns the hold or release to publish in gossip.
+    pub(super) fn current(&self, now: Moment) -> Option<Order> {
         self.standing.told(now)
     }
 }
 
 impl Reconciler {
-    /// Another node tells of an order.
-    pub(super) fn hear_hold(&mut self, order: Order) {
+    /// Applies a hold or release received from a peer.
+    pub(super) fn on_peer_hold(&mut self, order: Order) {
         let now = self.world.now;
         let seconds = order.millis / 1000;
         let reason = order.reason.clone();
@@ -45,17 +46,16 @@ impl Reconciler {
             return;
         }
         if reason.is_empty() && before.is_some() {
-            tracing::info!("automatic acts go on: an operator released them");
-            self.note("operator", "release automatic acts, as another node tells".to_owned(), "done".to_owned());
+            tracing::info!("hold released; automatic actions resumed");
+            self.record("operator", "release the hold (received from a peer)".to_owned(), "done".to_owned(), None);
         } else if !reason.is_empty() && seconds > 0 {
-            tracing::info!(reason, seconds, "automatic acts are held by an operator");
-            let act = format!("hold automatic acts for {seconds} s, as another node tells: {reason}");
-            self.note("operator", act, "done".to_owned());
+            tracing::info!(reason, seconds, "hold placed; automatic actions suspended");
+            let act = format!("hold automatic actions for {seconds} s (received from a peer): {reason}");
+            self.record("operator", act, "done".to_owned(), None);
         }
     }
 
-    /// Issues a hold, or with an empty reason a release, and makes it durable. Returns the hold that stands now, or
-    /// for a release the one that stood.
+    /// Issues and persists a hold, or a release if `reason` is empty. Returns the new hold, or the released one.
     pub(super) async fn issue_hold(&mut self, reason: &str, span: Duration) -> Result<Option<Hold>, String> {
         let now = self.world.now;
         let before = self.holds.standing.hold(now);
@@ -70,19 +70,23 @@ impl Reconciler {
         Ok(if reason.is_empty() { before } else { self.world.hold.clone() })
     }
 
-    /// Brings the hold up to this moment, in the world and on the disk.
-    pub(super) async fn keep_hold(&mut self) {
+    /// Updates the hold's remaining time, in the world and on disk.
+    pub(super) async fn update_hold(&mut self) {
         let now = self.world.now;
         self.world.hold = self.holds.standing.hold(now);
-        let told = self.holds.standing.told(now);
-        let tired = self.holds.failed_at.is_some_and(|at| now.since(at) < AGAIN_AFTER);
-        if told == self.holds.kept || tired {
+        let current = self.holds.standing.told(now);
+        let is_backing_off = self.holds.failed_at.is_some_and(|at| now.since(at) < RETRY_DELAY);
+        if current == self.holds.persisted || is_backing_off {
             return;
         }
         self.holds.failed_at = None;
-        if let Err(error) = self.write_hold(told).await {
+        if let Err(error) = self.write_hold(current).await {
             self.holds.failed_at = Some(now);
-            tracing::warn!(error, "the order to hold cannot be written down: a restart would forget it");
+            tracing::warn!(
+                error,
+                reason = %Code::LocalWriteFailed,
+                "failed to persist the hold; a restart would lose it"
+            );
         }
     }
 
@@ -91,7 +95,7 @@ impl Reconciler {
         let (home, content) = (self.context.home.clone(), order.clone());
         let written = tokio::task::spawn_blocking(move || files::hold(&home, &content)).await;
         written.map_err(|error| error.to_string())?.map_err(|error| format!("{}: {error}", self.context.home))?;
-        self.holds.kept = Some(order);
+        self.holds.persisted = Some(order);
         Ok(())
     }
 }

@@ -1,20 +1,44 @@
-//! When the backup store is polled, and which actions need a fresh listing.
+//! Decides when etcd and the backup store are polled, and which actions need a fresh listing.
 
 use super::Reconciler;
-use crate::run::pace::SETTLED_POLL;
+use crate::run::observe::Activity;
+use crate::run::observe::pace::SETTLED_POLL;
 use e2d_core::action::Action;
-use e2d_core::id::NodeId;
+use e2d_core::id::{BootId, NodeId, Nonce};
 use e2d_core::lineage::LineageState;
 use e2d_core::memory::Phase;
 use e2d_core::plan::Track;
+use e2d_core::report::Report;
+use e2d_core::time::Moment;
 use std::time::Duration;
 
 /// The polling interval of a member that knows no snapshot of its epoch, and so could not flush its last delta.
 const AWAITING_SNAPSHOT: Duration = Duration::from_secs(1);
+/// How long after the last activity the cluster counts as idle.
+const IDLE_AFTER: Duration = Duration::from_secs(5);
+/// How long a new learner is polled at the fast rate.
+const JOIN_WINDOW: Duration = Duration::from_secs(10);
 
-/// Polls are numbered by `Reconciler::looked`.
+/// The inputs to etcd's polling rate.
 #[derive(Debug, Default)]
-pub(super) struct Polling {
+pub(super) struct EtcdPolling {
+    /// The number of membership changes attempted. Incrementing it triggers a poll.
+    pub(super) member_changes: u64,
+    /// The peers at the last activity, and whether each was alive.
+    peers: Vec<(NodeId, BootId, bool)>,
+    /// The time of the last activity.
+    active_at: Moment,
+}
+
+/// Tracks requested polls of the backup store by sequence number.
+#[derive(Debug, Default)]
+pub(super) struct StorePolling {
+    /// The last requested poll. Incrementing it triggers a poll.
+    pub(super) requested: u64,
+    /// Results of earlier polls are stale, and are discarded.
+    pub(super) valid_from: u64,
+    /// The last lineage object from gossip that triggered a poll.
+    gossiped: Option<Nonce>,
     /// The last requested poll that succeeded.
     pub(super) completed: u64,
     /// The poll that a planned action waits for.
@@ -22,6 +46,14 @@ pub(super) struct Polling {
     /// The visible nodes, and whether each is taking a snapshot.
     peers: Vec<(NodeId, bool)>,
     leads: bool,
+}
+
+impl StorePolling {
+    /// Requests a poll, and discards the result of any that is in flight.
+    pub(super) fn invalidate(&mut self) {
+        self.requested += 1;
+        self.valid_from = self.requested;
+    }
 }
 
 impl Reconciler {
@@ -36,25 +68,25 @@ impl Reconciler {
             }
             other => matches!(other, Some(Action::Import)),
         };
-        let awaited = self.polling.awaited.take();
+        let awaited = self.store_polling.awaited.take();
         if !chooses_backup || !self.is_idle(Track::Node) {
             return false;
         }
         let awaited = awaited.unwrap_or_else(|| {
-            self.looked += 1;
-            self.looked
+            self.store_polling.requested += 1;
+            self.store_polling.requested
         });
-        self.polling.awaited = Some(awaited).filter(|awaited| self.polling.completed < *awaited);
-        self.polling.awaited.is_some()
+        self.store_polling.awaited = Some(awaited).filter(|awaited| self.store_polling.completed < *awaited);
+        self.store_polling.awaited.is_some()
     }
 
     /// Sets the polling interval, and requests a poll if another node may have changed the store.
-    pub(super) fn pace_polling(&mut self, planned: Duration) {
+    pub(super) fn pace_store_polling(&mut self, planned: Duration) {
         let world = &self.world;
         let peers: Vec<_> = world.words().map(|(node, word)| (node, word.archives)).collect();
-        if (&peers, world.leads()) != (&self.polling.peers, self.polling.leads) {
-            (self.polling.peers, self.polling.leads) = (peers, world.leads());
-            self.looked += 1;
+        if (&peers, world.leads()) != (&self.store_polling.peers, self.store_polling.leads) {
+            (self.store_polling.peers, self.store_polling.leads) = (peers, world.leads());
+            self.store_polling.requested += 1;
         }
         let view = world.store_view();
         let lacks_snapshot =
@@ -70,7 +102,7 @@ impl Reconciler {
         } else {
             planned
         };
-        let next = (interval, self.looked);
-        self.looks.store.send_if_modified(|pace| std::mem::replace(pace, next) != next);
+        let next = (interval, self.store_polling.requested);
+        self.observers.store.send_if_modified(|pace| std::mem::replace(pace, next) != next);
     }
 }

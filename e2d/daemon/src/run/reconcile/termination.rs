@@ -1,8 +1,9 @@
-//! From a termination notice to the completed lifecycle hook.
+//! Drains the node after a termination notice, and then releases the lifecycle hook.
 
-use super::{Ending, Reconciler, TICK_AT_REST};
-use crate::run::bucket_rules;
+use super::{IDLE_TICK, LoopExit, Reconciler};
+use crate::run::code::Code;
 use crate::run::event::{Event, Lifecycle};
+use crate::run::observe::bucket_rules;
 use e2d_core::lifecycle::{self, Delay};
 use e2d_core::memory::Phase;
 use e2d_core::observe::{ExitCause, Process, Seen};
@@ -12,7 +13,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 
 /// How long the hook holds an instance whose last delta cannot be stored.
-const FLUSH_WITHIN: Duration = Duration::from_mins(10);
+const FLUSH_TIMEOUT: Duration = Duration::from_mins(10);
 /// How long a signal to exit waits for the first snapshot of an epoch.
 const SIGNAL_GRACE: Duration = Duration::from_secs(20);
 
@@ -20,29 +21,34 @@ impl Reconciler {
     /// Handles SIGTERM. On EC2 the disk may go with the instance, so the last delta needs a snapshot to follow.
     pub(super) fn exit(&mut self) {
         let world = &self.world;
-        if !self.exits && world.policy.discovers && world.store_view().is_some() && lifecycle::lacks_snapshot(world) {
+        if !self.service.exiting
+            && world.policy.discovers
+            && world.store_view().is_some()
+            && lifecycle::lacks_snapshot(world)
+        {
             self.notice_termination("signal", SIGNAL_GRACE);
         } else {
             self.stop();
         }
-        (self.exits, self.again) = (true, false);
+        (self.service.exiting, self.service.reexec) = (true, false);
     }
 
     /// Records a notice. Of two notices, the earlier deadline applies.
     pub(super) fn notice_termination(&mut self, cause: &str, grace: Duration) {
         tracing::info!(cause, "draining this node");
-        self.note("termination", format!("drain this node: {cause}"), "started".to_owned());
+        self.record("termination", format!("drain this node: {cause}"), "started".to_owned(), None);
         let notices = self.world.terminating.into_iter().chain([Seen { value: grace, at: self.world.now }]);
         self.world.terminating = notices.min_by_key(|notice| notice.at + notice.value);
-        self.looked += 1;
+        self.store_polling.requested += 1;
     }
 
     /// Publishes readiness, and starts the shutdown when it is this node's turn.
     pub(super) fn follow_lifecycle(&mut self) {
         let state = Lifecycle::Running(lifecycle::readiness(&self.world));
-        self.looks.lifecycle.send_if_modified(|before| std::mem::replace(before, state) != state);
-        let waits = lifecycle::delay(&self.world).is_some_and(|delay| !self.exits || delay == Delay::FirstSnapshot);
-        if (self.world.terminating.is_some() || self.exits) && !self.world.stopping && !waits {
+        self.observers.lifecycle.send_if_modified(|before| std::mem::replace(before, state) != state);
+        let waits =
+            lifecycle::delay(&self.world).is_some_and(|delay| !self.service.exiting || delay == Delay::FirstSnapshot);
+        if (self.world.terminating.is_some() || self.service.exiting) && !self.world.stopping && !waits {
             self.stop();
         }
     }
@@ -54,15 +60,21 @@ impl Reconciler {
             return true;
         }
         if matches!(world.etcd.process, Process::Exited { cause: ExitCause::Corrupt(_) | ExitCause::Crashed(_), .. }) {
-            tracing::warn!("skipping the final delta: etcd crashed, so its database may be damaged");
+            tracing::warn!(
+                reason = %Code::FinalDeltaSkipped,
+                "skipping the final delta: etcd crashed, so its database may be damaged"
+            );
             return true;
         }
         if changes::rest(world).is_some() {
-            return self.hands.store_rest(world).await;
+            return self.executor.upload_final_delta(world).await;
         }
         let is_reachable = world.store_view().is_some();
         if is_reachable {
-            tracing::warn!("skipping the final delta: this epoch has no usable snapshot");
+            tracing::warn!(
+                reason = %Code::FinalDeltaSkipped,
+                "skipping the final delta: this epoch has no usable snapshot"
+            );
         }
         is_reachable
     }
@@ -70,33 +82,36 @@ impl Reconciler {
     /// Releases the hook once the last delta is stored, and idles until the instance shuts down.
     ///
     /// Exiting would let a service manager restart etcd, which would then accept writes that are never backed up.
-    pub(super) async fn await_shutdown(&mut self, inbox: &mut mpsc::Receiver<Event>) -> Ending {
+    pub(super) async fn await_shutdown(&mut self, inbox: &mut mpsc::Receiver<Event>) -> LoopExit {
         let stopped_at = self.world.now;
-        while !self.exits {
+        while !self.service.exiting {
             if self.world.terminating.is_none() {
-                return Ending::Again;
+                return LoopExit::Reexec;
             }
             self.world.now = self.context.now();
-            self.prove_alive();
+            self.ping_watchdog();
             self.publish(&Report { lines: vec![] });
-            if *self.looks.lifecycle.borrow() != Lifecycle::Drained {
+            if *self.observers.lifecycle.borrow() != Lifecycle::Drained {
                 if self.flush().await {
                     // Scaling to zero is a pause too.
                     bucket_rules::check(&self.context).await;
                     tracing::info!("drained; waiting for the instance to shut down");
-                    self.looks.lifecycle.send_replace(Lifecycle::Drained);
-                } else if self.world.now.since(stopped_at) > FLUSH_WITHIN {
-                    tracing::error!("releasing the termination hook although the last delta is not stored");
-                    self.looks.lifecycle.send_replace(Lifecycle::Drained);
+                    self.observers.lifecycle.send_replace(Lifecycle::Drained);
+                } else if self.world.now.since(stopped_at) > FLUSH_TIMEOUT {
+                    tracing::error!(
+                        reason = %Code::FinalDeltaFailed,
+                        "releasing the termination hook although the last delta is not stored"
+                    );
+                    self.observers.lifecycle.send_replace(Lifecycle::Drained);
                 }
             }
-            let next = tokio::time::Instant::now() + TICK_AT_REST;
-            while !self.exits
-                && let Ok(fact) = tokio::time::timeout_at(next, inbox.recv()).await
+            let next = tokio::time::Instant::now() + IDLE_TICK;
+            while !self.service.exiting
+                && let Ok(event) = tokio::time::timeout_at(next, inbox.recv()).await
             {
-                self.learn(fact.unwrap_or(Event::Stop)).await;
+                self.on_event(event.unwrap_or(Event::Stop)).await;
             }
         }
-        Ending::Stopped
+        LoopExit::Stopped
     }
 }

@@ -1,4 +1,4 @@
-//! The small files that a node must not forget, and how they become durable.
+//! Reads and durably writes the node's state files.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::hold::Order;
@@ -8,46 +8,28 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use std::io;
 
-/// What the disk remembers.
+/// The contents of the state files.
 #[derive(Debug)]
 pub(crate) struct Files {
-    /// Who this disk is; `None` if it was never used.
+    /// The node's identity, or `None` on a new disk.
     pub(crate) identity: Option<Identity>,
-    /// Its part in its lineage.
+    /// The node's role in its lineage.
     pub(crate) state: State,
-    /// What others said.
+    /// What the node has recorded about its peers.
     pub(crate) recall: Recall,
-    /// The last order to hold, or to release.
+    /// The latest hold or release.
     pub(crate) hold: Option<Order>,
 }
 
-/// Why one of the files cannot be used. It was left as it is.
+/// Why a state file cannot be loaded. The file is left unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum FileError {
-    /// The system does not give it.
-    #[error("{path} cannot be read")]
-    Read {
-        /// The file.
-        path: Utf8PathBuf,
-        /// What the system said.
-        source: io::Error,
-    },
-    /// It is not what it should be.
-    #[error("{path} cannot be used")]
-    Decode {
-        /// The file.
-        path: Utf8PathBuf,
-        /// What is wrong.
-        source: DecodeError,
-    },
-    /// Two files that belong together are not both there.
-    #[error("{path} is there without {missing}")]
-    Torn {
-        /// The file that is there.
-        path: Utf8PathBuf,
-        /// The one that is not.
-        missing: &'static str,
-    },
+    #[error("failed to read {path}")]
+    Read { path: Utf8PathBuf, source: io::Error },
+    #[error("failed to decode {path}")]
+    Decode { path: Utf8PathBuf, source: DecodeError },
+    #[error("{path} exists, but the {missing} file is missing")]
+    Torn { path: Utf8PathBuf, missing: &'static str },
 }
 
 const IDENTITY: &str = "identity";
@@ -56,14 +38,14 @@ const SEEN: &str = "seen";
 const HOLD: &str = "hold";
 
 impl FileError {
-    /// Whether it may succeed by itself later: the disk failed, and what the file holds was not seen.
+    /// Returns whether this is an I/O error that may be transient.
     pub(crate) fn may_pass(&self) -> bool {
         matches!(self, Self::Read { source, .. } if durable::may_pass(source))
     }
 }
 
-/// Reads all of them. A node that was never started has none; one that has an identity and no
-/// state was stopped in the middle of getting its identity, which promises nothing yet.
+/// Loads all state files. A new node has none. An identity without a state means that initialization was interrupted,
+/// which is harmless.
 pub(crate) fn load(home: &Utf8Path) -> Result<Files, FileError> {
     let identity: Option<Identity> = read(home, IDENTITY)?;
     let state: Option<State> = read(home, STATE)?;
@@ -97,24 +79,24 @@ fn write<T: Serialize>(home: &Utf8Path, name: &str, content: &T) -> io::Result<(
     durable::write(&home.join(name), &memory::encode(content))
 }
 
-/// Makes a new identity durable, and an empty state after it. A crash between the two leaves the new
-/// identity with the old state, whose data is in quarantine by then: it is given up once more.
+/// Persists a new identity, then an empty state. A crash in between leaves the old state, whose data is already
+/// quarantined, so the node resets its identity again.
 pub(crate) fn identify(home: &Utf8Path, identity: &Identity) -> io::Result<()> {
     write(home, IDENTITY, identity)?;
     write(home, STATE, &State::default())
 }
 
-/// Makes the state durable.
+/// Persists the state.
 pub(crate) fn remember(home: &Utf8Path, state: &State) -> io::Result<()> {
     write(home, STATE, state)
 }
 
-/// Makes what others said durable.
+/// Persists what is known about peers.
 pub(crate) fn recall(home: &Utf8Path, recall: &Recall) -> io::Result<()> {
     write(home, SEEN, recall)
 }
 
-/// Makes the order to hold or to release durable.
+/// Persists a hold or release.
 pub(crate) fn hold(home: &Utf8Path, order: &Order) -> io::Result<()> {
     durable::private_dir(home)?;
     durable::write(&home.join(HOLD), &order.encode())
@@ -126,16 +108,16 @@ mod tests {
     use e2d_core::id::NodeId;
 
     fn home() -> (tempfile::TempDir, Utf8PathBuf) {
-        let folder = tempfile::tempdir().unwrap();
-        let home = Utf8Path::from_path(folder.path()).unwrap().join("e2d");
-        (folder, home)
+        let dir = tempfile::tempdir().unwrap();
+        let home = Utf8Path::from_path(dir.path()).unwrap().join("e2d");
+        (dir, home)
     }
 
-    /// S19: what is ours is ours alone.
+    /// S19: only the owner can read state files.
     #[test]
     fn what_was_written_comes_back_and_is_private() {
         use std::os::unix::fs::PermissionsExt as _;
-        let (_folder, home) = home();
+        let (_dir, home) = home();
         assert!(load(&home).unwrap().identity.is_none());
         let identity = Identity { node: NodeId(7), machine: "m".into(), mounted: false, former: vec![] };
         identify(&home, &identity).unwrap();
@@ -148,13 +130,13 @@ mod tests {
         assert_eq!((mode(&home), mode(&home.join(STATE))), (0o700, 0o600));
     }
 
-    /// S22: a damaged or newer file is named, and nothing is guessed.
+    /// S22: a damaged or newer file is an error that names the file.
     #[test]
     fn a_file_that_cannot_be_used_is_named() {
-        let (_folder, home) = home();
+        let (_dir, home) = home();
         remember(&home, &State { start: 1, ..State::default() }).unwrap();
-        assert!(load(&home).unwrap_err().to_string().contains("without identity"));
+        assert!(load(&home).unwrap_err().to_string().contains("identity file is missing"));
         std::fs::write(home.join(IDENTITY), b"{\"format\":9}").unwrap();
-        assert!(load(&home).unwrap_err().to_string().contains("identity cannot be used"));
+        assert_eq!(load(&home).unwrap_err().to_string(), format!("failed to decode {home}/identity"));
     }
 }

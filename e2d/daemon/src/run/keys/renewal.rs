@@ -1,59 +1,61 @@
-//! Takes up certificates that anybody has renewed, and renews this node's own where the authority's key is given.
+//! Reloads certificates when their files change, and renews them automatically if the CA key is configured.
 //!
-//! The clock may be set while this runs, so it looks at the dates each hour and does not wait for them.
+//! Expiry is checked hourly instead of with a timer, because the system clock can jump.
 
 use super::Certificates;
 use crate::config::Keys;
+use crate::run::code::Code;
 use crate::run::context::Context;
 use crate::run::event::Event;
 use camino::Utf8PathBuf;
 use e2d_pki::AuthorityFiles;
 use e2d_pki::renew::{self, Issuer, State};
+use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::os::unix::fs::MetadataExt;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 
-/// How often the files are looked at.
-const LOOK_EVERY: Duration = Duration::from_secs(2);
-/// How often their dates are.
-const RENEW_EVERY: Duration = Duration::from_hours(1);
+/// How often the files are checked for changes.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// How often expiry is checked.
+const RENEW_INTERVAL: Duration = Duration::from_hours(1);
 
-/// What tells one state of the files from another: of each its number, its time and its size.
+/// The inode, mtime and size of each file.
 type Stamps = [Option<(u64, i64, i64, u64)>; 5];
 
-struct Follower {
+struct Watcher {
     context: Arc<Context>,
     used: Stamps,
     last: Stamps,
     renewed: Option<Instant>,
 }
 
-/// Follows the files for as long as somebody listens for facts. Without keys it has nothing to do.
-pub(in crate::run) async fn follow(context: Arc<Context>, facts: mpsc::Sender<Event>) {
+/// Watches the files until the reconciler exits. Returns immediately without TLS.
+pub(in crate::run) async fn watch_files(context: Arc<Context>, events: mpsc::Sender<Event>) {
     let Some(used) = context.certificates.as_ref().map(stamps) else { return };
-    let mut follower = Follower { context, used, last: used, renewed: None };
-    while !facts.is_closed() {
-        // Files may lie on a disk that does not answer, and a key takes a while to be made.
-        let Ok(next) = tokio::task::spawn_blocking(move || follower.look()).await else { return };
-        follower = next;
+    let mut watcher = Watcher { context, used, last: used, renewed: None };
+    while !events.is_closed() {
+        // File I/O and key generation can block.
+        let Ok(next) = tokio::task::spawn_blocking(move || watcher.poll()).await else { return };
+        watcher = next;
         tokio::select! {
-            () = tokio::time::sleep(LOOK_EVERY) => {}
-            () = facts.closed() => {}
+            () = tokio::time::sleep(POLL_INTERVAL) => {}
+            () = events.closed() => {}
         }
     }
 }
 
-impl Follower {
-    fn look(mut self) -> Self {
+impl Watcher {
+    fn poll(mut self) -> Self {
         let Some(certificates) = &self.context.certificates else { return self };
-        if self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_EVERY) {
+        if self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL) {
             renew(&certificates.keys);
             self.renewed = Some(Instant::now());
         }
         let now = stamps(certificates);
-        // Several files change one after the other: they are read when all is quiet again.
+        // A renewal replaces several files, so wait until they stop changing.
         if now != self.used && now == self.last {
             certificates.reload();
             self.used = now;
@@ -71,14 +73,18 @@ fn stamps(certificates: &Certificates) -> Stamps {
     })
 }
 
-/// Issues anew what is due, where the authority's key is given.
+/// Reissues the certificates that are due, if the CA key is configured.
 fn renew(keys: &Keys) {
     let Keys { ca_cert, ca_key: Some(key), server, peer, .. } = keys else { return };
     let issuer = match Issuer::load(&AuthorityFiles { certificate: ca_cert.clone(), key: key.clone() }) {
         Ok(issuer) => issuer,
         Err(error) => {
-            let error = crate::run::describe::chain(&error);
-            return tracing::warn!(error, "certificates cannot be renewed");
+            let error = chain(&error);
+            return tracing::warn!(
+                error,
+                reason = %Code::CertificateRenewalFailed,
+                "failed to load the CA; certificates cannot be renewed"
+            );
         }
     };
     let is_pair =
@@ -91,8 +97,8 @@ fn renew(keys: &Keys) {
             State::Seen(_) => tracing::info!(%file, "certificate renewed"),
             State::Left { why, .. } => tracing::debug!(%file, why, "certificate not renewed"),
             State::Failed(error) => {
-                let error = crate::run::describe::chain(&error);
-                tracing::warn!(%file, error, "a certificate cannot be renewed");
+                let error = chain(&error);
+                tracing::warn!(%file, error, reason = %Code::CertificateRenewalFailed, "failed to renew certificate");
             }
         }
     }

@@ -1,7 +1,6 @@
-//! Acts on the members' databases: history is compacted, holes are given back, alarms over a quota taken back.
+//! Database maintenance: compaction, defragmentation and disarming NOSPACE alarms.
 
 use super::Executor;
-use crate::run::describe::chain;
 use crate::run::event::Outcome;
 use e2d_core::id::{MemberId, Revision};
 use e2d_core::observe::{Defragmented, World};
@@ -10,31 +9,32 @@ use e2d_core::time::Moment;
 use e2d_core::word::Space;
 use e2d_etcd::client::{AlarmKind, Client, Kind, Place, Status};
 use e2d_etcd::launch::Url;
+use e2d_support::error::chain;
 use std::error::Error;
 use std::time::{Duration, Instant};
 
-/// How long etcd may take to free what a compaction drops.
-const COMPACTED_WITHIN: Duration = Duration::from_mins(10);
-/// How long a defragmentation may take: at 10 MB a second, more than 16 GB.
-const DEFRAGMENTED_WITHIN: Duration = Duration::from_mins(30);
+/// The timeout for a physical compaction.
+const COMPACT_TIMEOUT: Duration = Duration::from_mins(10);
+/// The timeout for a defragmentation: enough for 16 GB at 10 MB/s.
+const DEFRAG_TIMEOUT: Duration = Duration::from_mins(30);
 
-/// Another member than the one that was meant.
+/// The URL belongs to a different member than planned.
 #[derive(Debug, thiserror::Error)]
-#[error("member {0} answers at {1}")]
-struct Stranger(MemberId, String);
+#[error("found unexpected member {0} at {1}")]
+struct WrongMember(MemberId, String);
 
 impl Executor {
-    /// Drops history. That somebody dropped more already is as good.
+    /// Compacts history. Succeeds if it is already compacted further.
     pub(super) async fn compact(&self, to: Revision, planned: Moment) -> Outcome {
-        self.call(planned, async |client| match client.within(COMPACTED_WITHIN).compact(to).await {
+        self.call(planned, async |client| match client.within(COMPACT_TIMEOUT).compact(to).await {
             Err(error) if error.kind != Kind::Compacted => Err(error),
             _ => Ok(Outcome::Done),
         })
         .await
     }
 
-    /// Takes the alarms of these members over their quota back, and no other.
-    pub(super) async fn lift_alarm(&self, members: &[MemberId], planned: Moment) -> Outcome {
+    /// Disarms the NOSPACE alarms of these members only.
+    pub(super) async fn disarm_nospace(&self, members: &[MemberId], planned: Moment) -> Outcome {
         self.call(planned, async |client| {
             let alarms = client.alarms().await?.into_iter();
             for alarm in alarms.filter(|alarm| alarm.kind == AlarmKind::NoSpace && members.contains(&alarm.member)) {
@@ -45,20 +45,20 @@ impl Executor {
         .await
     }
 
-    /// Defragments a member, after it handed leadership over if there is an heir.
+    /// Defragments a member, first transferring leadership if there is a successor.
     pub(super) async fn defragment(
         &self,
         member: MemberId,
         url: &str,
-        heir: Option<MemberId>,
+        successor: Option<MemberId>,
         world: &World,
     ) -> Outcome {
         let is_own = world.state.place.is_some_and(|place| place.member == member);
-        // An archive that is being taken from it would hold it up, and with it all who ask it.
-        let alone = if is_own { self.reading.try_lock().map(Some) } else { Ok(None) };
-        let Ok(_alone) = alone else { return Outcome::Failed("its database is being archived".into()) };
-        if let Some(heir) = heir
-            && let Err(error) = self.hand_over(heir, world.now).await
+        // A running snapshot would block the defragmentation, which in turn blocks clients.
+        let alone = if is_own { self.snapshot_lock.try_lock().map(Some) } else { Ok(None) };
+        let Ok(_alone) = alone else { return Outcome::Failed("a snapshot of this member is in progress".into()) };
+        if let Some(successor) = successor
+            && let Err(error) = self.move_leader(successor, world.now).await
         {
             return Outcome::Failed(error);
         }
@@ -66,16 +66,22 @@ impl Executor {
             let client = if is_own { self.client().await? } else { self.client_at(url).await? };
             let before = client.status().await?;
             if before.member != member {
-                return Err(Stranger(before.member, url.to_owned()).into());
+                return Err(WrongMember(before.member, url.to_owned()).into());
             }
-            if heir.is_none() {
-                self.in_time(world.now)?;
+            if successor.is_none() {
+                self.check_plan_age(world.now)?;
             }
-            let began = Instant::now();
-            client.within(DEFRAGMENTED_WITHIN).defragment().await?;
-            let took = began.elapsed();
+            let started = Instant::now();
+            client.within(DEFRAG_TIMEOUT).defragment().await?;
+            let took = started.elapsed();
             let Status { database_bytes, used_bytes, .. } = client.status().await?;
-            tracing::info!(%member, before = before.database_bytes, after = database_bytes, ?took, "database defragmented");
+            tracing::info!(
+                %member,
+                before = before.database_bytes,
+                after = database_bytes,
+                ?took,
+                "database defragmented"
+            );
             let listed = world.members().into_iter().flatten().find(|listed| listed.id == member);
             let quota_bytes =
                 listed.and_then(|listed| defrag::space(world, listed)).map_or(0, |space| space.quota_bytes);
@@ -87,7 +93,7 @@ impl Executor {
         done.await.map_or_else(|error| Outcome::Failed(chain(&*error)), Outcome::Defragmented)
     }
 
-    /// A client of another member's etcd.
+    /// Connects to another member's etcd.
     async fn client_at(&self, url: &str) -> Result<Client, Box<dyn Error + Send + Sync>> {
         let url: Url = url.parse()?;
         let tls = match &self.context.certificates {

@@ -1,66 +1,21 @@
-//! From the words of one crate to those of another: only the binary introduces them to each other.
+//! Converts between the types of the core, backup and etcd crates.
 
 use super::context::Context;
 use crate::config::{KeyPair, Security};
 use camino::Utf8Path;
 use e2d_backup::archive::{Archive, Manifest};
-use e2d_backup::catalogue::{Contents, Listed, Unreadable};
-use e2d_backup::store::StoreError;
+use e2d_backup::catalogue::{Contents, Unreadable};
 use e2d_core::action::{Cluster, Launch};
-use e2d_core::observe::{self, ArchiveSeen, ClosedArchive, DamagedArchive, DataDir, DiskData, ExitCause, Trouble};
+use e2d_core::observe::{self, ClosedArchive, DamagedArchive, DataDir, DiskData, ExitCause};
 use e2d_etcd::child::{Cause, Exit};
 use e2d_etcd::datadir::Contents as Data;
 use e2d_etcd::launch::{self, Start, Tls, Tuning, Url, UrlError, Urls};
 use e2d_etcd::version::EtcdVersion;
-use std::error::Error;
 
-/// How many of the archives that cannot be opened are told.
-const MOST_CLOSED: usize = 16;
+/// The maximum number of unreadable snapshots reported to the core.
+const MAX_UNREADABLE: usize = 16;
 
-/// An error and its sources in one line.
-pub(crate) fn chain(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        text.push_str(": ");
-        text.push_str(&cause.to_string());
-        source = cause.source();
-    }
-    text
-}
-
-/// What the store's failure means to the core.
-pub(crate) fn trouble(error: &StoreError) -> Trouble {
-    let text = chain(error);
-    match error {
-        StoreError::Denied { .. } => Trouble::Denied(text),
-        StoreError::Malformed { .. } | StoreError::TooLarge { .. } => Trouble::Malformed(text),
-        _ => Trouble::Unreachable(text),
-    }
-}
-
-/// The archives as the core sees them.
-pub(crate) fn archives(contents: &Contents) -> Vec<ArchiveSeen> {
-    let seen = |listed: &Listed| {
-        let manifest = &listed.archive.manifest;
-        ArchiveSeen {
-            id: listed.archive.id,
-            lineage: manifest.lineage,
-            epoch: manifest.epoch,
-            revision: listed.revision(),
-            reaches: contents.reaches(listed),
-            term: manifest.raft_term,
-            index: manifest.raft_index,
-            node: manifest.node_id,
-            verified: listed.verified.is_some(),
-            size_bytes: manifest.plain.size_bytes,
-            sealed: manifest.sealed,
-        }
-    };
-    contents.archives.iter().map(seen).collect()
-}
-
-/// The newest of those archives that cannot be opened here.
+/// Lists the newest snapshots that this node cannot decrypt or parse.
 pub(crate) fn closed(contents: &Contents) -> Vec<ClosedArchive> {
     let seen = |closed: &Unreadable| ClosedArchive {
         lineage: closed.lineage,
@@ -70,7 +25,7 @@ pub(crate) fn closed(contents: &Contents) -> Vec<ClosedArchive> {
     };
     let mut newest: Vec<&Unreadable> = contents.unreadable.iter().collect();
     newest.sort_by_key(|closed| std::cmp::Reverse(closed.name));
-    newest.into_iter().take(MOST_CLOSED).map(seen).collect()
+    newest.into_iter().take(MAX_UNREADABLE).map(seen).collect()
 }
 
 /// Lists the damaged snapshots whose manifest is readable.
@@ -83,12 +38,12 @@ pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedArchive> {
     archives.map(convert).collect()
 }
 
-/// What the data directory holds.
+/// Classifies the contents of the data directory.
 pub(crate) fn data(contents: Data, program: EtcdVersion) -> DataDir {
     match contents {
         Data::Member(data) if data.is_newer_than(program) => {
             let (major, minor) = data.cluster_version.unwrap_or_default();
-            DataDir::NewerData(format!("its cluster ran etcd {major}.{minor}, and the etcd here is {program}"))
+            DataDir::NewerData(format!("the cluster version is {major}.{minor}, but etcd {program} is installed"))
         }
         Data::Absent | Data::Empty => DataDir::Empty,
         Data::Member(data) => DataDir::Member(DiskData {
@@ -101,37 +56,39 @@ pub(crate) fn data(contents: Data, program: EtcdVersion) -> DataDir {
             electors: data.electors,
         }),
         Data::Unlogged { database_bytes } => {
-            DataDir::Unlogged(format!("a database of {database_bytes} bytes and no log beside it"))
+            DataDir::Unlogged(format!("found a database of {database_bytes} bytes without a WAL"))
         }
         Data::Damaged(damage) => DataDir::Unreadable(damage.to_string()),
-        strange @ (Data::Foreign { .. } | Data::OtherOwner { .. }) => {
-            DataDir::ForeignOwner(stranger(&strange).unwrap_or_default())
+        foreign @ (Data::Foreign { .. } | Data::OtherOwner { .. }) => {
+            DataDir::ForeignOwner(foreign_owner(&foreign).unwrap_or_default())
         }
     }
 }
 
-/// Whose a data directory is, if not etcd's and ours.
-pub(crate) fn stranger(contents: &Data) -> Option<String> {
+/// Explains why a data directory belongs to another application or user, if it does.
+pub(crate) fn foreign_owner(contents: &Data) -> Option<String> {
     match contents {
-        Data::Foreign { names } => Some(format!("it holds {}, which is not etcd's", names.join(", "))),
+        Data::Foreign { names } => {
+            Some(format!("it holds {}, which is not etcd's", names.join("found files that are not etcd's: {}")))
+        }
         Data::OtherOwner { path, uid } => {
             let me = rustix::process::getuid().as_raw();
-            Some(format!("{path} belongs to user {uid}, and e2d runs as user {me}"))
+            Some(format!("{path} is owned by uid {uid}, but e2d runs as uid {me}"))
         }
         _ => None,
     }
 }
 
-/// Why etcd ended.
+/// Classifies an exit of etcd.
 pub(crate) fn exit(exit: &Exit) -> ExitCause {
-    let said = exit.lines.last().cloned().unwrap_or_else(|| "it said nothing".to_owned());
+    let message = exit.lines.last().cloned().unwrap_or_else(|| "no log output".to_owned());
     match exit.cause {
         Cause::Stopped => ExitCause::Stopped,
         Cause::RemovedFromCluster => ExitCause::Removed,
-        Cause::DataCorrupt => ExitCause::Corrupt(said),
-        Cause::NewerData => ExitCause::NewerData(said),
-        cause if may_be_damage(exit) => ExitCause::Crashed(format!("{}: {said}", how(cause, exit))),
-        cause => ExitCause::Failed(format!("{}: {said}", how(cause, exit))),
+        Cause::DataCorrupt => ExitCause::Corrupt(message),
+        Cause::NewerData => ExitCause::NewerData(message),
+        cause if may_be_damage(exit) => ExitCause::Crashed(format!("{}: {message}", describe_exit(cause, exit))),
+        cause => ExitCause::Failed(format!("{}: {message}", describe_exit(cause, exit))),
     }
 }
 
@@ -145,26 +102,26 @@ fn may_be_damage(exit: &Exit) -> bool {
     }
 }
 
-/// How it ended, in words.
-fn how(cause: Cause, exit: &Exit) -> String {
+/// Describes the cause and the exit status.
+fn describe_exit(cause: Cause, exit: &Exit) -> String {
     let by = match (exit.code, exit.signal) {
-        (Some(code), _) => format!(" with code {code}"),
-        (_, Some(signal)) => format!(" by signal {signal}"),
+        (Some(code), _) => format!(" (exit code {code})"),
+        (_, Some(signal)) => format!(" (signal {signal})"),
         _ => String::new(),
     };
     let what = match cause {
         Cause::DiskFull => "the disk is full",
-        Cause::PortInUse => "a port is taken",
-        Cause::Certificate => "a certificate or a key cannot be used",
-        Cause::BadFlag => "it refuses a flag",
-        Cause::Panicked => "it panicked",
-        Cause::Killed => "it was killed",
-        _ => "it ended",
+        Cause::PortInUse => "a port is already in use",
+        Cause::Certificate => "a certificate or key is invalid",
+        Cause::BadFlag => "etcd rejected a flag",
+        Cause::Panicked => "etcd panicked",
+        Cause::Killed => "etcd was killed",
+        _ => "etcd exited",
     };
     what.to_owned() + &by
 }
 
-/// What etcd is started with.
+/// Builds etcd's launch parameters for a planned start.
 pub(crate) fn launch(context: &Context, launch: &Launch) -> Result<launch::Launch, UrlError> {
     let members = |list: &[(String, String)]| {
         list.iter()
@@ -183,7 +140,7 @@ pub(crate) fn launch(context: &Context, launch: &Launch) -> Result<launch::Launc
     configured(context, launch.name.clone(), gate, launch.compares, start)
 }
 
-/// What the configuration makes of it. Every address of ours is known to that.
+/// Builds etcd's launch parameters from the configuration.
 pub(crate) fn configured(
     context: &Context,
     name: String,

@@ -6,17 +6,17 @@
 use std::time::Duration;
 
 /// The interval at which a fenced node learns of a newer epoch.
-pub(super) const SETTLED_POLL: Duration = Duration::from_secs(30);
+pub(in crate::run) const SETTLED_POLL: Duration = Duration::from_secs(30);
 const SETTLED_LIST: Duration = Duration::from_mins(10);
 const WAITING_LIST: Duration = Duration::from_mins(2);
 
 /// Returns the interval between polls, given the one that the plan wants and the time since the last change.
-pub(super) fn poll_interval(wanted: Duration, quiet: Duration) -> Duration {
+pub(in crate::run) fn poll_interval(wanted: Duration, quiet: Duration) -> Duration {
     wanted.max(SETTLED_POLL.min(quiet / 8))
 }
 
 /// Returns how long a listing may be reused.
-pub(super) fn listing_ttl(wanted: Duration, quiet: Duration) -> Duration {
+pub(in crate::run) fn listing_ttl(wanted: Duration, quiet: Duration) -> Duration {
     if wanted >= SETTLED_POLL { SETTLED_LIST } else { WAITING_LIST.min(quiet / 3) }
 }
 

@@ -1,10 +1,10 @@
-//! What a stopped etcd leaves: its database may hold changes that no segment has yet.
+//! Uploads the final delta from a stopped member's database.
 //!
-//! A cluster whose machines all go, disks and all, is stopped node by node. The last changes are in the database of whoever led last, and nobody is left to
-//! record them: so each node looks into its own, and stores what is missing.
+//! When a whole cluster is terminated with its disks, no later leader can back up the last writes. Each node therefore
+//! reads its own database after stopping etcd, and uploads what the store is missing.
 
 use super::Executor;
-use crate::run::describe::chain;
+use crate::run::code::Code;
 use camino::Utf8PathBuf;
 use e2d_backup::database::{Database, DatabaseError, Lease, Record};
 use e2d_backup::keys::{KeyError, Keys};
@@ -13,6 +13,7 @@ use e2d_backup::store::{Disposition, Store};
 use e2d_core::id::{Nonce, Revision};
 use e2d_core::observe::World;
 use e2d_core::plan::changes;
+use e2d_support::error::chain;
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::fs::File;
@@ -20,16 +21,16 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long it may take: whoever stops this process is waiting.
-const STORED_WITHIN: Duration = Duration::from_secs(20);
+/// The overall timeout, which delays shutdown.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(20);
 /// Delay between attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 
 impl Executor {
-    /// Stores what etcd, which has ended, holds beyond the record.
+    /// Uploads the revisions in the stopped etcd's database that follow the last delta.
     ///
     /// Returns `false` if changes may be missing from the store and a later call could still store them.
-    pub(in crate::run) async fn store_rest(&self, world: &World) -> bool {
+    pub(in crate::run) async fn upload_final_delta(&self, world: &World) -> bool {
         let Some(recording) = changes::rest(world) else { return true };
         let Some(store) = self.context.store.clone() else { return true };
         let flush = Flush {
@@ -42,11 +43,15 @@ impl Executor {
         };
         let outcome = flush.run().await;
         match &outcome {
-            Ok(Some(through)) => tracing::info!(%through, "the last changes are stored"),
+            Ok(Some(through)) => tracing::info!(%through, "final delta uploaded"),
             Ok(None) => {}
-            Err(error) => tracing::warn!(error = chain(error), "the last changes are not stored"),
+            Err(error) => tracing::warn!(
+                error = chain(error),
+                reason = %Code::FinalDeltaFailed,
+                "failed to upload the final delta"
+            ),
         }
-        !matches!(outcome, Err(RestError::Store(_) | RestError::Transient(_) | RestError::Timeout))
+        !matches!(outcome, Err(FlushError::Store(_) | FlushError::Transient(_) | FlushError::Timeout))
     }
 }
 
@@ -63,12 +68,12 @@ struct Flush {
 
 impl Flush {
     /// Retries transient failures until the deadline. Returns the last revision stored, if any was missing.
-    async fn run(&self) -> Result<Option<Revision>, RestError> {
-        let deadline = Instant::now() + STORED_WITHIN;
-        let mut last = RestError::Timeout;
+    async fn run(&self) -> Result<Option<Revision>, FlushError> {
+        let deadline = Instant::now() + UPLOAD_TIMEOUT;
+        let mut last = FlushError::Timeout;
         loop {
             match tokio::time::timeout_at(deadline, self.attempt()).await {
-                Ok(Err(error @ RestError::Transient(_))) if Instant::now() + RETRY_DELAY < deadline => last = error,
+                Ok(Err(error @ FlushError::Transient(_))) if Instant::now() + RETRY_DELAY < deadline => last = error,
                 Ok(outcome) => return outcome,
                 Err(_) => return Err(last),
             }
@@ -78,17 +83,17 @@ impl Flush {
     }
 
     /// Continues after the last delta in the store, so it is safe to repeat.
-    async fn attempt(&self) -> Result<Option<Revision>, RestError> {
+    async fn attempt(&self) -> Result<Option<Revision>, FlushError> {
         // A node with nothing to flush must not wait for a store that is down.
-        if matches!(self.portion(self.from).await, Ok(None)) {
+        if matches!(self.read_delta(self.from).await, Ok(None)) {
             return Ok(None);
         }
         let End { revision: reached, joint } = segment::end(&*self.store, &self.keys, self.stream, self.from)
             .await
             .map_err(classify(SegmentError::disposition))?;
-        let Some(first) = self.portion(reached).await? else { return Ok(None) };
+        let Some(first) = self.read_delta(reached).await? else { return Ok(None) };
         if joint.is_some_and(|joint| joint != first.joint) {
-            return Err(RestError::Parted(reached));
+            return Err(FlushError::Diverged(reached));
         }
         let writer = Writer::new(self.store.clone(), &self.keys, self.stream, Nonce(rand::random()))
             .await
@@ -98,53 +103,53 @@ impl Flush {
             let packed =
                 writer.pack(segment, jiff::Timestamp::now()).await.map_err(classify(WriteError::disposition))?;
             through = writer.put(&packed).await.map_err(classify(WriteError::disposition))?.last;
-            next = self.portion(through).await?;
+            next = self.read_delta(through).await?;
         }
         Ok(Some(through))
     }
 
-    /// The next changes behind a revision in etcd's database, of about the size of a segment.
-    async fn portion(&self, follows: Revision) -> Result<Option<Segment>, RestError> {
+    /// Reads the next delta after `follows` from etcd's database.
+    async fn read_delta(&self, follows: Revision) -> Result<Option<Segment>, FlushError> {
         let (path, bytes) = (self.database.clone(), self.delta_bytes);
-        let read = tokio::task::spawn_blocking(move || portion(File::open(path)?, follows, bytes));
+        let read = tokio::task::spawn_blocking(move || read_delta(File::open(path)?, follows, bytes));
         read.await.map_err(std::io::Error::from)?
     }
 }
 
-/// What is in the way of storing the rest.
+/// Why the final delta was not uploaded.
 #[derive(Debug, thiserror::Error)]
-enum RestError {
-    #[error("etcd's database cannot be read")]
+enum FlushError {
+    #[error("failed to read etcd's database")]
     Database(#[from] DatabaseError),
-    #[error("etcd's database cannot be opened")]
+    #[error("failed to open etcd's database")]
     File(#[from] std::io::Error),
-    #[error("revision {0} is not what was recorded of it")]
-    Parted(Revision),
-    #[error("what follows revision {0} was compacted before it was stored")]
+    #[error("revision {0} differs from the stored delta")]
+    Diverged(Revision),
+    #[error("revisions after {0} were compacted before they were backed up")]
     Compacted(Revision),
     #[error(transparent)]
     Store(Box<dyn Error + Send + Sync>),
     #[error(transparent)]
     Transient(Box<dyn Error + Send + Sync>),
-    #[error("the final flush timed out after {} s", STORED_WITHIN.as_secs())]
+    #[error("the final flush timed out after {} s", UPLOAD_TIMEOUT.as_secs())]
     Timeout,
 }
 
 /// Classifies a failure of the backup store or of KMS.
-fn classify<E: Error + Send + Sync + 'static>(disposition: fn(&E) -> Disposition) -> impl Fn(E) -> RestError {
+fn classify<E: Error + Send + Sync + 'static>(disposition: fn(&E) -> Disposition) -> impl Fn(E) -> FlushError {
     move |error| match disposition(&error) {
-        Disposition::Retry | Disposition::LookAgain => RestError::Transient(error.into()),
-        Disposition::Wait | Disposition::Fatal => RestError::Store(error.into()),
+        Disposition::Retry | Disposition::LookAgain => FlushError::Transient(error.into()),
+        Disposition::Wait | Disposition::Fatal => FlushError::Store(error.into()),
     }
 }
 
-/// The next changes behind a revision, whole revisions of about so many bytes; `None` if there are none.
-fn portion(file: File, follows: Revision, size_bytes: usize) -> Result<Option<Segment>, RestError> {
+/// Reads about `size_bytes` of whole revisions after `follows`. Returns `None` if there are none.
+fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option<Segment>, FlushError> {
     let mut database = Database::open(file)?;
-    // A compaction leaves some changes of a revision and drops others: no number tells.
+    // Compaction can drop part of a revision, which consecutive revision numbers would not reveal.
     let (oldest, _) = database.revisions()?;
     if oldest > follows {
-        return Err(RestError::Compacted(follows));
+        return Err(FlushError::Compacted(follows));
     }
     let (mut joint, mut bytes) = (Joint::at(follows), 0);
     let mut records: Vec<Record> = Vec::new();
@@ -209,20 +214,20 @@ mod tests {
     async fn final_flush_ends_when_the_store_stays_down() {
         let store = MemoryStore::new();
         store.fail(Fault::Down, usize::MAX);
-        assert!(matches!(flush(&store, 8).run().await, Err(RestError::Transient(_))));
+        assert!(matches!(flush(&store, 8).run().await, Err(FlushError::Transient(_))));
         assert_eq!(flush(&store, 14).run().await.unwrap(), None, "there is nothing to flush");
     }
 
-    /// S15: a real database that was compacted at revision 8. What it still holds of that revision and of those before is not all that they changed.
+    /// S15: the fixture was compacted at revision 8, so revisions up to 8 are incomplete.
     #[test]
     fn what_was_compacted_is_not_stored() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data/etcd-3.6/snap.db");
-        let portion = |follows| portion(File::open(path).unwrap(), Revision(follows), usize::MAX);
+        let read_delta = |follows| read_delta(File::open(path).unwrap(), Revision(follows), usize::MAX);
         for follows in 1..8 {
-            let refused = portion(follows);
-            assert!(matches!(refused, Err(RestError::Compacted(Revision(at))) if at == follows), "{refused:?}");
+            let refused = read_delta(follows);
+            assert!(matches!(refused, Err(FlushError::Compacted(Revision(at))) if at == follows), "{refused:?}");
         }
-        assert_eq!(portion(8).unwrap().unwrap().last(), Revision(14));
-        assert_eq!(portion(14).unwrap(), None);
+        assert_eq!(read_delta(8).unwrap().unwrap().last(), Revision(14));
+        assert_eq!(read_delta(14).unwrap(), None);
     }
 }

@@ -1,8 +1,7 @@
-//! What a sealed disk holds, committed or not, is kept in the store.
+//! Takes the final snapshot of an epoch from a stopped member's disk, including uncommitted entries.
 
-use super::backup::write;
+use super::snapshot::write;
 use super::{Executor, SCRATCH};
-use crate::run::describe::chain;
 use crate::run::event::Outcome;
 use e2d_backup::archive::{Archive, Manifest, Statement};
 use e2d_backup::catalogue::{self, Listed};
@@ -12,27 +11,28 @@ use e2d_core::memory::Place;
 use e2d_core::observe::{DataDir, DiskData, World};
 use e2d_etcd::scratch::Scratch;
 use e2d_etcd::{datadir, durable};
+use e2d_support::error::chain;
 
 impl Executor {
-    /// Makes an archive of the data directory as it is, by way of a copy and a server on that.
-    pub(super) async fn conserve(&self, world: &World) -> Outcome {
+    /// Snapshots the data directory by running a temporary etcd on a copy of it.
+    pub(super) async fn final_snapshot(&self, world: &World) -> Outcome {
         let taken = tokio::select! {
-            taken = self.try_conserve(world) => taken,
-            () = self.hurry.cancelled() => Err("this node is stopping".to_owned()),
+            taken = self.try_final_snapshot(world) => taken,
+            () = self.cancel.cancelled() => Err("this node is stopping".to_owned()),
         };
         let cleared = durable::remove_tree(&self.context.home.join(SCRATCH));
         match (taken, cleared) {
             (Ok(outcome), Ok(())) => outcome,
             (Err(error), _) => Outcome::Failed(error),
-            (_, Err(error)) => Outcome::Failed(format!("a copy of the database is left: {error}")),
+            (_, Err(error)) => Outcome::Failed(format!("failed to delete the temporary copy of the database: {error}")),
         }
     }
 
-    /// One that was stored before and never read back is read back first: each try would leave another in the store.
-    async fn try_conserve(&self, world: &World) -> Result<Outcome, String> {
-        let store = self.context.store.as_ref().ok_or("there is no store")?;
-        let (place, node) = world.state.place.zip(world.node()).ok_or("no place in any cluster")?;
-        let Some(DataDir::Member(data)) = &world.data else { return Err("there is no data".into()) };
+    /// Reuses a snapshot from an earlier attempt, so that retries do not fill the store.
+    async fn try_final_snapshot(&self, world: &World) -> Result<Outcome, String> {
+        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+        let (place, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
+        let Some(DataDir::Member(data)) = &world.data else { return Err("the data directory has no etcd data".into()) };
         let whole = store.to_the_last_byte();
         let store = whole.as_ref().unwrap_or(store);
         let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
@@ -45,11 +45,11 @@ impl Executor {
             Some(stored) => stored.archive.clone(),
             None => self.store_copy(&**store, place, node, data).await?,
         };
-        let receipt = self.check(&**store, &archive, node).await.map_err(|error| error.to_string())?;
+        let receipt = self.verify(&**store, &archive, node).await.map_err(|error| error.to_string())?;
         Ok(Outcome::Archived(Box::new(receipt)))
     }
 
-    /// Makes an archive of a copy of the data. The copy is gone before the archive is read back, which takes as much room.
+    /// Uploads a snapshot of a copy of the data, then deletes the copy to free disk space for verification.
     async fn store_copy(
         &self,
         store: &dyn Store,
@@ -74,7 +74,7 @@ impl Executor {
             node_id: node,
             etcd_version: status.version,
             revision: status.revision,
-            // Those of the disk: by them it is known again, and it has not been set back.
+            // Use the original disk's position, so that it matches this snapshot and does not appear rolled back.
             raft_term: data.last_term,
             raft_index: data.index,
             sealed: true,

@@ -2,31 +2,31 @@
 //!
 //! A paused cluster writes nothing, so an expiry rule would delete all of it, and new nodes would bootstrap an empty one.
 
-use super::context::Context;
-use crate::degraded::Code;
+use crate::run::code::Code;
+use crate::run::context::Context;
 use e2d_backup::lineage;
 use std::sync::Arc;
 use std::time::Duration;
 
-const CHECK_EVERY: Duration = Duration::from_hours(1);
-const RECHECK_EVERY: Duration = Duration::from_mins(1);
-const CHECK_WITHIN: Duration = Duration::from_secs(30);
+const CHECK_INTERVAL: Duration = Duration::from_hours(1);
+const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
+const CHECK_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(super) async fn watch(context: Arc<Context>) {
+pub(in crate::run) async fn watch(context: Arc<Context>) {
     let Some(store) = &context.store else { return };
     loop {
         // An unreachable store is reported as such, not as unreadable rules.
         let mut retry = Duration::from_secs(1);
         while lineage::read(&**store).await.is_err() {
             tokio::time::sleep(retry).await;
-            retry = RECHECK_EVERY.min(retry * 2);
+            retry = RECHECK_INTERVAL.min(retry * 2);
         }
-        tokio::time::sleep(if check(&context).await { CHECK_EVERY } else { RECHECK_EVERY }).await;
+        tokio::time::sleep(if check(&context).await { CHECK_INTERVAL } else { RECHECK_INTERVAL }).await;
     }
 }
 
 /// Returns why the cluster must not be paused, if it must not.
-pub(super) async fn veto_pause(context: &Context) -> Option<String> {
+pub(in crate::run) async fn veto_pause(context: &Context) -> Option<String> {
     check(context).await;
     let dangers = context.degraded.messages(Code::LifecycleRuleDangerous);
     (!dangers.is_empty()).then(|| {
@@ -35,9 +35,9 @@ pub(super) async fn veto_pause(context: &Context) -> Option<String> {
 }
 
 /// Updates the conditions, and returns whether the rules are known to be safe.
-pub(super) async fn check(context: &Context) -> bool {
+pub(in crate::run) async fn check(context: &Context) -> bool {
     let Some(store) = &context.store else { return true };
-    let report = tokio::time::timeout(CHECK_WITHIN, store.lifecycle_rules(context.config.snapshots.lifecycle)).await;
+    let report = tokio::time::timeout(CHECK_TIMEOUT, store.lifecycle_rules(context.config.snapshots.lifecycle)).await;
     let Ok(report) = report else {
         let message = format!("reading the lifecycle rules of {} timed out", store.describe());
         context.degraded.set(Code::LifecycleRulesUnreadable, [message]);

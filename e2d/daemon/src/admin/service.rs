@@ -1,9 +1,10 @@
-//! What is done with a call: looking reads what the mind published last, so that it is answered whatever
-//! the node waits for; an order is passed on to the mind.
+//! Implements the admin API. Status calls read the last published status, so they never wait for the reconciler. Other
+//! calls are authorized, validated and forwarded to it.
 
 use super::order::{Answer, Denial, Order, Request};
 use super::v1;
 use crate::metrics::Picture;
+use crate::run::code::Code;
 use e2d_core::hold::{LONGEST, MAX_REASON};
 use e2d_core::id::{ArchiveId, MemberId, Revision};
 use e2d_core::observe;
@@ -18,16 +19,46 @@ use tonic::{Response, Status};
 /// The shortest hold.
 const SHORTEST: Duration = Duration::from_mins(1);
 
-/// Answers calls, over whatever they came.
+/// The gRPC metadata key of an error's reason code.
+const REASON_KEY: &str = "e2d-reason";
+
+/// Returns the reason code of an admin API error. Transport errors and older daemons have none.
+#[must_use]
+pub fn reason(status: &Status) -> Option<&str> {
+    status.metadata().get(REASON_KEY)?.to_str().ok()
+}
+
+fn with_reason(mut status: Status, code: impl std::fmt::Display) -> Status {
+    if let Ok(value) = code.to_string().parse() {
+        status.metadata_mut().insert(REASON_KEY, value);
+    }
+    status
+}
+
+fn invalid(message: impl Into<String>) -> Status {
+    with_reason(Status::invalid_argument(message), Code::InvalidRequest)
+}
+
+fn denied(denial: Denial) -> Status {
+    match denial {
+        Denial::Refused(why) => Status::failed_precondition(why),
+        Denial::NotFound(why) => Status::not_found(why),
+        Denial::Later(why) => Status::unavailable(why),
+        Denial::Failed(why) => Status::aborted(why),
+        Denial::Coded { reason, denial } => with_reason(denied(*denial), reason),
+    }
+}
+
+/// The admin service, shared by both transports.
 #[derive(Clone, Debug)]
 pub struct Desk {
-    /// What the mind published last.
+    /// The status that the reconciler last published.
     pub picture: watch::Receiver<Arc<Picture>>,
-    /// Where orders go.
+    /// The queue of operator requests.
     pub orders: mpsc::Sender<Request>,
 }
 
-/// Who calls, as the transport proved it.
+/// The authenticated caller.
 #[derive(Clone, Debug)]
 pub(super) struct Caller {
     pub(super) role: Role,
@@ -35,7 +66,7 @@ pub(super) struct Caller {
 }
 
 impl Caller {
-    /// Who may reach the socket may do all: its mode is 0600.
+    /// Identifies the caller. The Unix socket has mode 0600, so its callers have full access.
     fn of<T>(call: &tonic::Request<T>) -> Self {
         if let Some(caller) = call.extensions().get::<Self>() {
             return caller.clone();
@@ -43,9 +74,9 @@ impl Caller {
         match call.extensions().get::<UdsConnectInfo>() {
             Some(peer) => {
                 let uid = peer.peer_cred.map_or_else(|| "unknown".to_owned(), |cred| cred.uid().to_string());
-                Self { role: Role::Operate, name: format!("the operator with user id {uid} on this machine") }
+                Self { role: Role::Operate, name: format!("local operator (uid {uid})") }
             }
-            None => Self { role: Role::None, name: "nobody".to_owned() },
+            None => Self { role: Role::None, name: "anonymous".to_owned() },
         }
     }
 
@@ -55,10 +86,9 @@ impl Caller {
             return Ok(caller);
         }
         let needed = role.organization().unwrap_or_default();
-        Err(Box::new(Status::permission_denied(format!(
-            "{} has the role {}; this takes a certificate with O={needed}",
-            caller.name, caller.role
-        ))))
+        let message =
+            format!("{} has the role {}; this call requires a certificate with O={needed}", caller.name, caller.role);
+        Err(Box::new(with_reason(Status::permission_denied(message), Code::PermissionDenied)))
     }
 }
 
@@ -66,31 +96,26 @@ impl Desk {
     async fn order<T>(&self, call: &tonic::Request<T>, order: Order) -> Result<Answer, Status> {
         let by = Caller::may(call, Role::Operate).map_err(|refused| *refused)?.name;
         let (answer, answered) = oneshot::channel();
-        let gone = || Status::unavailable("this node is stopping");
+        let gone = || denied(Denial::stopping());
         self.orders.send(Request { order, by, answer }).await.map_err(|_| gone())?;
-        answered.await.map_err(|_| gone())?.map_err(|denial| match denial {
-            Denial::Refused(why) => Status::failed_precondition(why),
-            Denial::NotFound(why) => Status::not_found(why),
-            Denial::Later(why) => Status::unavailable(why),
-            Denial::Failed(why) => Status::aborted(why),
-        })
+        answered.await.map_err(|_| gone())?.map_err(denied)
     }
 }
 
 impl From<observe::Hold> for v1::Hold {
-    /// The rest is rounded up: a hold that is shown with 0 s would be none.
+    /// Rounds the remaining time up, so that an active hold never shows 0 s.
     fn from(hold: observe::Hold) -> Self {
         let seconds = hold.remaining.as_millis().div_ceil(1000);
         Self { reason: hold.reason, seconds: u64::try_from(seconds).unwrap_or(u64::MAX) }
     }
 }
 
-/// What a request wants to become of the cluster.
+/// Parses the cluster-wide operation of a request.
 fn will(request: &v1::EndRequest) -> Result<Will, Box<Status>> {
-    let bad = |what: String| Box::new(Status::invalid_argument(what));
+    let bad = |what: String| Box::new(invalid(what));
     Ok(match request.will() {
         v1::end_request::Will::Unspecified => {
-            return Err(bad("will: one of pause, resume, recover, restore".to_owned()));
+            return Err(bad("will: must be one of pause, resume, recover, restore".to_owned()));
         }
         v1::end_request::Will::Pause => Will::Pause,
         v1::end_request::Will::Resume => Will::Resume,
@@ -102,8 +127,8 @@ fn will(request: &v1::EndRequest) -> Result<Will, Box<Status>> {
     })
 }
 
-fn odd() -> Status {
-    Status::internal("an answer to another question")
+fn mismatched_reply() -> Status {
+    with_reason(Status::internal("the reply does not match the request"), Code::InternalError)
 }
 
 #[tonic::async_trait]
@@ -118,22 +143,22 @@ impl v1::admin_server::Admin for Desk {
         let v1::HoldRequest { reason, seconds } = call.get_ref();
         let (reason, span) = (reason.trim().to_owned(), Duration::from_secs(*seconds));
         if reason.is_empty() || reason.chars().count() > MAX_REASON || reason.chars().any(char::is_control) {
-            let what = format!("reason: 1 to {MAX_REASON} characters, none of them a control character");
-            return Err(Status::invalid_argument(what));
+            let what = format!("reason: must be 1 to {MAX_REASON} characters, without control characters");
+            return Err(invalid(what));
         }
         if !(SHORTEST..=LONGEST).contains(&span) {
-            return Err(Status::invalid_argument("seconds: from a minute to 365 days"));
+            return Err(invalid("seconds: must be between 1 minute and 365 days"));
         }
         match self.order(&call, Order::Hold { reason, span }).await? {
             Answer::Hold(held) => Ok(Response::new(v1::HoldReply { hold: held.map(v1::Hold::from) })),
-            _ => Err(odd()),
+            _ => Err(mismatched_reply()),
         }
     }
 
     async fn release(&self, call: tonic::Request<v1::ReleaseRequest>) -> Result<Response<v1::ReleaseReply>, Status> {
         match self.order(&call, Order::Release).await? {
             Answer::Hold(held) => Ok(Response::new(v1::ReleaseReply { released: held.map(v1::Hold::from) })),
-            _ => Err(odd()),
+            _ => Err(mismatched_reply()),
         }
     }
 
@@ -145,7 +170,7 @@ impl v1::admin_server::Admin for Desk {
             Answer::Leader { moved, member, name } => {
                 Ok(Response::new(v1::StepDownReply { moved, leader: member.to_string(), name }))
             }
-            _ => Err(odd()),
+            _ => Err(mismatched_reply()),
         }
     }
 
@@ -154,10 +179,10 @@ impl v1::admin_server::Admin for Desk {
         call: tonic::Request<v1::RemoveMemberRequest>,
     ) -> Result<Response<v1::RemoveMemberReply>, Status> {
         let v1::RemoveMemberRequest { member, dry_run } = call.get_ref();
-        let member = member.parse().map_err(|error| Status::invalid_argument(format!("member: {error}")))?;
+        let member = member.parse().map_err(|error| invalid(format!("member: {error}")))?;
         match self.order(&call, Order::Remove { member, dry_run: *dry_run }).await? {
             Answer::Removal { removed, because } => Ok(Response::new(v1::RemoveMemberReply { removed, because })),
-            _ => Err(odd()),
+            _ => Err(mismatched_reply()),
         }
     }
 
@@ -166,13 +191,13 @@ impl v1::admin_server::Admin for Desk {
         call: tonic::Request<v1::DefragmentRequest>,
     ) -> Result<Response<v1::DefragmentReply>, Status> {
         let member = &call.get_ref().member;
-        let member = member.parse().map_err(|error| Status::invalid_argument(format!("member: {error}")))?;
+        let member = member.parse().map_err(|error| invalid(format!("member: {error}")))?;
         match self.order(&call, Order::Defragment(member)).await? {
             Answer::Defragmented(done) => Ok(Response::new(v1::DefragmentReply {
                 database_bytes: done.left.file_bytes,
                 millis: u64::try_from(done.took.as_millis()).unwrap_or(u64::MAX),
             })),
-            _ => Err(odd()),
+            _ => Err(mismatched_reply()),
         }
     }
 
@@ -190,7 +215,7 @@ impl v1::admin_server::Admin for Desk {
                 plain_bytes: receipt.plain_bytes,
                 stored_bytes: receipt.stored_bytes,
             })),
-            _ => Err(odd()),
+            _ => Err(mismatched_reply()),
         }
     }
 
@@ -198,10 +223,24 @@ impl v1::admin_server::Admin for Desk {
         let request = call.get_ref();
         let will = will(request).map_err(|refused| *refused)?;
         let lost = request.lost.iter().map(|member| member.parse()).collect::<Result<Vec<MemberId>, _>>();
-        let lost = lost.map_err(|error| Status::invalid_argument(format!("lost: {error}")))?;
+        let lost = lost.map_err(|error| invalid(format!("lost: {error}")))?;
         match self.order(&call, Order::End { will, lost, dry_run: request.dry_run, force: request.force }).await? {
             Answer::Ended { ordered, what, seq } => Ok(Response::new(v1::EndReply { ordered, what, seq })),
-            _ => Err(odd()),
+            _ => Err(mismatched_reply()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reason_code_is_sent_as_metadata_only() {
+        let status = denied(Denial::Later("busy".into()).with_reason(Code::TooManyRequests));
+        assert_eq!((status.code(), status.message()), (tonic::Code::Unavailable, "busy"));
+        assert_eq!(status.metadata().get("e2d-reason").unwrap(), "TooManyRequests");
+        assert_eq!(reason(&invalid("bad")), Some("InvalidRequest"));
+        assert_eq!(reason(&Status::unavailable("from an older daemon")), None);
     }
 }

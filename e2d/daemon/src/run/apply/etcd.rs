@@ -1,7 +1,8 @@
-//! Acts on etcd: its process and its membership.
+//! Starts and stops etcd, and changes its membership.
 
 use super::Executor;
-use crate::run::describe::{self, chain};
+use crate::run::code::Code;
+use crate::run::convert;
 use crate::run::event::Outcome;
 use e2d_core::action::{Launch, StopReason};
 use e2d_core::id::{ArchiveId, MemberId};
@@ -10,83 +11,89 @@ use e2d_core::operator;
 use e2d_core::time::Moment;
 use e2d_etcd::child;
 use e2d_etcd::client::{AlarmKind, CallError};
+use e2d_support::error::chain;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// How long etcd may take to stop in order.
-const STOP_WITHIN: Duration = Duration::from_secs(40);
-/// How long whoever records its changes may take to end that.
-const CLOSED_WITHIN: Duration = Duration::from_secs(6);
-/// How old the plan of a change may be when it is sent to etcd.
-const TOO_LATE: Duration = Duration::from_secs(2);
-/// How long etcd may take to hand leadership over.
-const HAND_OVER_WITHIN: Duration = Duration::from_secs(5);
+/// The timeout for a graceful stop of etcd.
+const STOP_TIMEOUT: Duration = Duration::from_secs(40);
+/// How long to wait for the delta writer to close its watch.
+const WATCH_CLOSE_TIMEOUT: Duration = Duration::from_secs(6);
+/// The maximum age of a plan when its change is sent to etcd.
+const MAX_PLAN_AGE: Duration = Duration::from_secs(2);
+/// The timeout for a leadership transfer.
+const MOVE_LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Executor {
     pub(super) async fn start(self: &Arc<Self>, launch: &Launch) -> Outcome {
-        // It may have been upgraded since it was asked, and then its flags are others.
+        // Check the version again: an upgraded binary may need different flags.
         let etcd = match self.context.programs.etcd().await {
             Ok(etcd) => etcd,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
-        let flags = match describe::launch(&self.context, launch) {
+        let flags = match convert::launch(&self.context, launch) {
             Ok(flags) => flags,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
         match child::spawn(&etcd, &flags) {
             Ok(child) => {
                 let gate = if child.gate() == e2d_etcd::launch::Gate::Gated { Gate::Gated } else { Gate::Open };
-                self.hold(child);
+                self.set_child(child);
                 Outcome::Started(gate)
             }
             Err(error) => Outcome::Failed(chain(&error)),
         }
     }
 
-    /// Stops etcd in order. If it leads, leadership is handed to a voter that is present first, so that
-    /// the cluster is without a leader for as short as can be.
+    /// Stops etcd gracefully. A leader first transfers leadership to a reachable voter, to avoid an election timeout.
     pub(super) async fn stop(&self, why: &StopReason, world: &World) -> Outcome {
         let Some(child) = self.child() else { return Outcome::Done };
         if *why == StopReason::Hung {
-            tracing::warn!(seconds = world.etcd.stalled.as_secs(), "killing hung etcd");
+            tracing::warn!(seconds = world.etcd.stalled.as_secs(), reason = %Code::EtcdHung, "killing hung etcd");
             child.kill().await;
             return Outcome::Done;
         }
-        // Where all stop, nobody takes over.
-        let heir = operator::heir(world).ok().filter(|_| !matches!(why, StopReason::Sealing(_)));
+        // When the whole cluster stops, there is no successor.
+        let successor = operator::heir(world).ok().filter(|_| !matches!(why, StopReason::Sealing(_)));
         let mut still_leads = false;
-        if let Some(heir) = heir
-            && let Err(error) = self.hand_over(heir, world.now).await
+        if let Some(successor) = successor
+            && let Err(error) = self.move_leader(successor, world.now).await
         {
-            tracing::warn!(error, to = %heir, "leadership not handed over");
+            tracing::warn!(
+                error,
+                to = %successor,
+                reason = %Code::LeadershipTransferFailed,
+                "failed to transfer leadership"
+            );
             still_leads = true;
         }
-        // It was told that nothing is to be recorded any more.
-        let _closed = tokio::time::timeout(CLOSED_WITHIN, self.following.acquire()).await;
+        // The plan has already stopped the delta writer.
+        let _closed = tokio::time::timeout(WATCH_CLOSE_TIMEOUT, self.watch_permit.acquire()).await;
         if matches!(why, StopReason::Reopen | StopReason::Republish) && !still_leads {
-            // No client was served here, and what it agreed to is on the disk. Where all stop at once, etcd would look for an heir for 7 s.
+            // Killing is safe: no client was served, and the WAL is durable. If all members stopped gracefully at once,
+            // the leader would spend 7 s trying to transfer leadership.
             child.kill().await;
         } else {
-            child.stop(STOP_WITHIN).await;
+            child.stop(STOP_TIMEOUT).await;
         }
-        // Before a sealed disk is kept as a whole, it may be gone.
+        // The disk may be lost before the final snapshot is taken.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            self.store_rest(world).await;
+            self.upload_final_delta(world).await;
         }
         Outcome::Done
     }
 
-    /// Hands leadership over to a voter.
-    pub(in crate::run) async fn hand_over(&self, heir: MemberId, planned: Moment) -> Result<(), String> {
+    /// Transfers leadership to a voter.
+    pub(in crate::run) async fn move_leader(&self, successor: MemberId, planned: Moment) -> Result<(), String> {
         let client = self.client().await.map_err(|error| chain(&error))?;
-        self.in_time(planned)?;
-        client.within(HAND_OVER_WITHIN).move_leader(heir).await.map_err(|error| chain(&error))?;
-        tracing::info!(to = %heir, "leadership handed over");
+        self.check_plan_age(planned)?;
+        client.within(MOVE_LEADER_TIMEOUT).move_leader(successor).await.map_err(|error| chain(&error))?;
+        tracing::info!(to = %successor, "leadership transferred");
         Ok(())
     }
 
     pub(super) async fn mark_restored(&self, archive: ArchiveId, world: &World) -> Outcome {
-        let Some(place) = world.state.place else { return Outcome::Failed("no place in any cluster".into()) };
+        let Some(place) = world.state.place else { return Outcome::Failed("this node is not a cluster member".into()) };
         let marker = serde_json::json!({
             "time": jiff::Timestamp::now(),
             "archive": archive,
@@ -94,9 +101,14 @@ impl Executor {
             "claim": place.claim,
         });
         self.call(world.now, async |client| {
-            // What an archive was taken under comes back with it, and would keep the marker out.
+            // Alarms are restored with the snapshot, and would block writing the marker.
             for alarm in client.alarms().await? {
-                tracing::warn!(kind = ?alarm.kind, member = %alarm.member, "an alarm came with the archive, and is taken back");
+                tracing::warn!(
+                    kind = ?alarm.kind,
+                    member = %alarm.member,
+                    reason = %Code::RestoredAlarmDisarmed,
+                    "disarming an alarm restored from the snapshot"
+                );
                 client.disarm(alarm).await?;
             }
             client.mark_restored(marker.to_string().as_bytes()).await.map(|_| Outcome::Done)
@@ -119,7 +131,7 @@ impl Executor {
         self.call(planned, async |client| client.remove(member).await.map(|_| Outcome::Done)).await
     }
 
-    /// Takes the alarms over members that differ back; another one, over the quota, stays.
+    /// Disarms CORRUPT alarms only.
     pub(super) async fn disarm(&self, planned: Moment) -> Outcome {
         self.call(planned, async |client| {
             for alarm in client.alarms().await?.into_iter().filter(|alarm| alarm.kind == AlarmKind::Corrupt) {
@@ -139,16 +151,15 @@ impl Executor {
             Ok(client) => client,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
-        match self.in_time(planned) {
+        match self.check_plan_age(planned) {
             Ok(()) => call(client).await.unwrap_or_else(|error| Outcome::Failed(chain(&error))),
             Err(late) => Outcome::Failed(late),
         }
     }
 
-    /// A process that was frozen must not change the members by what was right before: whoever was dead then may serve
-    /// by now.
-    pub(super) fn in_time(&self, planned: Moment) -> Result<(), String> {
+    /// Rejects a stale plan. After this process was frozen, a member that was down may be serving again.
+    pub(super) fn check_plan_age(&self, planned: Moment) -> Result<(), String> {
         let age = self.context.now().since(planned);
-        if age <= TOO_LATE { Ok(()) } else { Err(format!("planned {} s ago: too late to be sent", age.as_secs())) }
+        if age <= MAX_PLAN_AGE { Ok(()) } else { Err(format!("the plan is stale ({} s old)", age.as_secs())) }
     }
 }

@@ -1,6 +1,7 @@
-//! What our database needs: whose turn it was, when it will be full, and who is told.
+//! Tracks the database size against its quota, and logs forecasts and NOSPACE alarms.
 
 use super::Reconciler;
+use crate::run::code::Code;
 use e2d_core::growth::Growth;
 use e2d_core::id::{MemberId, Nonce};
 use e2d_core::observe::{Defragmented, Seen};
@@ -13,14 +14,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 const DAY: Duration = Duration::from_hours(24);
-/// A database that is full sooner than this is somebody's business.
+/// Warn if the quota will be reached within this time.
 const SOON: Duration = Duration::from_hours(7 * 24);
 
-/// How our database grows.
+/// The database's growth, and which warnings were logged.
 #[derive(Debug, Default)]
 pub(super) struct Forecast {
     growth: Growth,
-    /// Of which cluster.
+    /// The cluster that the samples belong to.
     claim: Option<Nonce>,
     has_warned: bool,
     is_full: bool,
@@ -28,20 +29,20 @@ pub(super) struct Forecast {
 }
 
 impl Reconciler {
-    /// Our database was measured.
-    pub(super) fn learn_space(&mut self, space: Space, at: Moment) {
+    /// Records the database size, and updates the forecast.
+    pub(super) fn on_database_size(&mut self, space: Space, at: Moment) {
         self.world.etcd.space = Some(Seen { value: space, at });
         let claim = self.world.state.place.map(|place| place.claim);
         if self.forecast.claim != claim {
             self.forecast = Forecast { claim, ..Forecast::default() };
         }
-        // What changes within an hour is not worth a word.
+        // The forecast changes at most once an hour.
         if !self.forecast.growth.note(at, space.used_bytes) {
             return;
         }
         let left = self.forecast.growth.time_left(space);
-        self.count().full_in = left;
-        // Near the bound it would come and go.
+        self.numbers_mut().full_in = left;
+        // Hysteresis keeps the warning from flapping.
         let is_soon = left.is_some_and(|left| left < if self.forecast.has_warned { SOON * 2 } else { SOON });
         if is_soon && !self.forecast.has_warned {
             let days = left.unwrap_or_default().as_secs() / DAY.as_secs();
@@ -50,39 +51,47 @@ impl Reconciler {
                 days,
                 used_bytes,
                 quota_bytes,
-                "etcd's database will be full soon, if it goes on to grow like this"
+                reason = %Code::QuotaForecast,
+                "etcd database will soon reach its quota at the current growth rate"
             );
         }
         self.forecast.has_warned = is_soon;
     }
 
-    /// Etcd told whose alarms over their quota are raised.
-    pub(super) fn learn_full(&mut self, full: BTreeSet<MemberId>, at: Moment) {
+    /// Records which members have a NOSPACE alarm.
+    pub(super) fn on_nospace_alarms(&mut self, full: BTreeSet<MemberId>, at: Moment) {
         self.world.see_full(full, at);
         let is_full = !self.world.etcd.full.is_empty();
         match (std::mem::replace(&mut self.forecast.is_full, is_full), is_full) {
             (false, true) => {
-                tracing::warn!("etcd is out of space and takes no writes until its members are defragmented");
+                tracing::warn!(
+                    reason = %Code::NoSpaceAlarm,
+                    "NOSPACE alarm raised; etcd rejects writes until its members are defragmented"
+                );
             }
-            (true, false) => tracing::info!("etcd takes writes again"),
+            (true, false) => tracing::info!("NOSPACE alarm cleared; etcd accepts writes again"),
             _ => {}
         }
     }
 
-    /// A member was defragmented.
+    /// Records a finished defragmentation.
     pub(super) fn defragmented(&mut self, member: MemberId, done: Defragmented) {
         self.world.defragmented(member, done);
-        self.count().defragmentation = Some(done.took);
+        self.numbers_mut().defragmentation = Some(done.took);
     }
 
-    /// Calls a person where nobody else can help.
-    pub(super) fn call_for_space(&mut self, report: &Report) {
+    /// Logs an error once when defragmentation cannot free enough space.
+    pub(super) fn log_quota_exceeded(&mut self, report: &Report) {
         let used_up = report.lines.iter().find_map(|line| match &line.verdict {
             Verdict::Wait(reason @ Reason::QuotaUsedUp { .. }) => Some(reason),
             _ => None,
         });
         if let Some(reason) = used_up.filter(|_| !self.forecast.is_used_up) {
-            tracing::error!(%reason, "etcd is full of data: delete some, or raise its quota");
+            tracing::error!(
+                %reason,
+                reason_code = %reason.code(),
+                "etcd quota is exhausted; delete keys or raise the quota"
+            );
         }
         self.forecast.is_used_up = used_up.is_some();
     }

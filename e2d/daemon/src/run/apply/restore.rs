@@ -1,0 +1,92 @@
+//! Restores a backup into the data directory, and reports the progress.
+
+use super::{Executor, RESTORED_DATABASE};
+use crate::restore::{Backup, BackupError};
+use crate::run::convert;
+use crate::run::event::{Event, Outcome};
+use e2d_backup::segment::ReplayError;
+use e2d_backup::store::Store;
+use e2d_backup::{archive, catalogue};
+use e2d_core::action::Launch;
+use e2d_core::code::Code as CoreCode;
+use e2d_core::id::Nonce;
+use e2d_core::lineage::Source;
+use e2d_core::observe::World;
+use e2d_support::error::chain;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(2);
+
+impl Executor {
+    /// Restores the backup that the epoch's claim names into the empty data directory.
+    pub(super) async fn restore(&self, source: &Source, launch: &Launch, world: &World) -> Outcome {
+        match self.try_restore(source, launch, world).await {
+            Ok(()) => Outcome::Done,
+            Err(error) => Outcome::Failed(error),
+        }
+    }
+
+    async fn try_restore(&self, source: &Source, launch: &Launch, world: &World) -> Result<(), String> {
+        let store: &Arc<dyn Store> = self.context.store.as_ref().ok_or("no backup store is configured")?;
+        let programs = self.context.programs.restore().await.map_err(|error| chain(&error))?;
+        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
+        let listed = contents
+            .find(source.archive)
+            .ok_or_else(|| format!("snapshot {} is not in the backup store", source.archive))?;
+        let launch = convert::launch(&self.context, launch).map_err(|error| chain(&error))?;
+        let database = self.context.home.join(RESTORED_DATABASE);
+        let (keys, archive) = (&self.context.archive_keys, &listed.archive);
+        let backup = Backup { store, keys, archive, revision: source.revision };
+        let restored = backup.restore(&programs, &launch, &database, source.bump, &self.fetched_bytes).await;
+        match (&restored, world.node()) {
+            (Err(BackupError::Fetch(error)), Some(node)) if error.is_damage() => {
+                let marked = archive::mark_damaged(
+                    &**store,
+                    archive,
+                    error,
+                    node,
+                    Nonce(rand::random()),
+                    jiff::Timestamp::now(),
+                );
+                if let Err(error) = marked.await {
+                    tracing::warn!(
+                        error = chain(&error),
+                        reason = %CoreCode::SnapshotDamaged,
+                        "failed to mark the snapshot as damaged"
+                    );
+                }
+            }
+            (Err(BackupError::Replay(error @ ReplayError::Gap { reaches, .. })), _) if error.is_damage() => {
+                let next = format!("`e2d restore --revision {reaches} --cluster --yes`");
+                return Err(format!("a delta is damaged: {}; to accept the loss: {next}", chain(error)));
+            }
+            _ => {}
+        }
+        restored.map(drop).map_err(|error| chain(&error))
+    }
+
+    /// Reports the bytes restored so far, until the reconciler exits.
+    pub(super) async fn report_progress(&self) {
+        loop {
+            let made = e2d_etcd::restore::made_bytes(&self.context.data_dir, None);
+            let bytes = self.fetched_bytes.load(Ordering::Relaxed).saturating_add(made);
+            if self.events.send(Event::Restoring(bytes)).await.is_err() {
+                return;
+            }
+            tokio::time::sleep(PROGRESS_INTERVAL).await;
+        }
+    }
+
+    /// Deletes the unencrypted database that a cancelled restore leaves (S19).
+    pub(super) fn discard_restore(&self) -> Outcome {
+        let database = self.context.home.join(RESTORED_DATABASE);
+        let cleared = e2d_etcd::restore::clear_at(&self.context.data_dir, None);
+        let cleanup = match cleared.and_then(|()| e2d_etcd::durable::remove(&database)) {
+            Ok(()) => "was deleted".to_owned(),
+            Err(error) => format!("will be deleted at the next start: {error}"),
+        };
+        Outcome::Failed(format!("this node is stopping; the partial restore {cleanup}"))
+    }
+}

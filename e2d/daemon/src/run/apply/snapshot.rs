@@ -1,0 +1,347 @@
+//! Takes snapshots, uploads them, and verifies them by reading them back.
+
+use super::Executor;
+use crate::admin::order::Receipt;
+use crate::run::event::Outcome;
+use e2d_backup::archive::{self, Archive, ArchiveName, Compression, Manifest, SnapshotForm, Statement};
+use e2d_backup::catalogue::{self, Damaged, Listed};
+use e2d_backup::keys::Keys;
+use e2d_backup::store::Store;
+use e2d_core::code::Code as CoreCode;
+use e2d_core::id::{ArchiveId, NodeId, Nonce};
+use e2d_core::memory::Place;
+use e2d_core::observe::World;
+use e2d_etcd::client::{Client, Snapshot};
+use e2d_support::error::chain;
+use std::io;
+use std::time::Duration;
+use tokio::io::{AsyncWriteExt as _, DuplexStream};
+use tokio::task::JoinHandle;
+
+/// The timeout for completing an upload after its last byte.
+const UPLOAD_TIMEOUT: Duration = Duration::from_mins(10);
+/// How long to wait for the pump's error after the upload has ended.
+const PUMP_ERROR_GRACE: Duration = Duration::from_secs(1);
+/// The timeout for each chunk of etcd's snapshot stream.
+const PART_TIMEOUT: Duration = Duration::from_secs(30);
+
+impl Executor {
+    /// Takes a snapshot, which counts only once it is verified (S15).
+    ///
+    /// An unverified snapshot from an earlier attempt or leader is verified first. If that is impossible, usually for
+    /// lack of disk space, a new one would fail too, so uploads are limited to one per interval. The same limit applies
+    /// after two damaged snapshots in a row, since the database itself may be damaged.
+    pub(super) async fn snapshot(&self, world: &World) -> Outcome {
+        let _snapshot_lock = self.snapshot_lock.lock().await;
+        match self.try_snapshot(world).await {
+            Ok(receipt) => Outcome::Archived(Box::new(receipt)),
+            Err(error) => Outcome::Failed(error),
+        }
+    }
+
+    async fn try_snapshot(&self, world: &World) -> Result<Receipt, String> {
+        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+        let (place, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
+        let client = self.client().await.map_err(|error| chain(&error))?;
+        let (unverified, damaged) = unverified(&**store, &self.context.archive_keys, &place).await?;
+        let verify_stored = match unverified {
+            Some(archive) => Some((archive.manifest.created_at, self.verify(&**store, &archive, node).await)),
+            None => None,
+        };
+        let status = client.status().await.map_err(|error| chain(&error))?;
+        match verify_stored {
+            Some((_, Ok(receipt))) if receipt.revision >= status.revision => return Ok(receipt),
+            None | Some((_, Ok(_))) => {}
+            Some((_, Err(error @ Unverified::Damaged { .. }))) => tracing::warn!(
+                %error,
+                reason = %CoreCode::SnapshotDamaged,
+                "previous snapshot failed verification; taking a new one"
+            ),
+            Some((taken_at, Err(error))) if has_elapsed(taken_at, world.policy.archive_interval) => {
+                tracing::info!(%error, "previous snapshot failed verification; taking a new one");
+            }
+            Some((_, Err(error))) => return Err(error.to_string()),
+        }
+        if let Some(error) = damage_backoff(&damaged, world.policy.archive_interval) {
+            return Err(error);
+        }
+        let statement = Statement {
+            lineage: place.lineage,
+            epoch: place.epoch,
+            nonce: Nonce(rand::random()),
+            cluster_id: place.cluster,
+            member_id: place.member,
+            node_id: node,
+            etcd_version: status.version.clone(),
+            revision: status.revision,
+            raft_term: status.term,
+            raft_index: status.applied,
+            sealed: false,
+            created_at: jiff::Timestamp::now(),
+        };
+        let archive = write(&**store, &self.context.archive_keys, &client, &statement).await?;
+        self.verify(&**store, &archive, node).await.map_err(|error| error.to_string())
+    }
+
+    /// Verifies a stored snapshot that a restore would otherwise skip. Damage is recorded in the store.
+    pub(super) async fn verify_stored(&self, archive: ArchiveId, world: &World) -> Outcome {
+        match self.try_verify_stored(archive, world).await {
+            Ok(()) => Outcome::Done,
+            Err(error) => Outcome::Failed(error),
+        }
+    }
+
+    async fn try_verify_stored(&self, archive: ArchiveId, world: &World) -> Result<(), String> {
+        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+        let node = world.node().ok_or("this node has no ID yet")?;
+        let contents = catalogue::read(store, &self.context.archive_keys).await.map_err(|error| chain(&error))?;
+        let listed = contents.find(archive).ok_or_else(|| format!("snapshot {archive} is not in the backup store"))?;
+        match self.verify(&**store, &listed.archive, node).await {
+            Ok(_) => Ok(()),
+            Err(error @ Unverified::Damaged { .. }) => {
+                tracing::warn!(%error, reason = %CoreCode::SnapshotDamaged, "skipping damaged snapshot");
+                Ok(())
+            }
+            Err(error) => Err(error.to_string()),
+        }
+    }
+
+    /// Reads a snapshot back, and stores the verification result.
+    pub(super) async fn verify(
+        &self,
+        store: &dyn Store,
+        archive: &Archive,
+        node: NodeId,
+    ) -> Result<Receipt, Unverified> {
+        let nonce = Nonce(rand::random());
+        let check = archive::check(
+            store,
+            &self.context.archive_keys,
+            archive,
+            &self.context.home,
+            node,
+            nonce,
+            jiff::Timestamp::now(),
+        );
+        // Allow for the download, plus decompressing and reading at 1 MiB/s.
+        let Manifest { stored, plain, .. } = &archive.manifest;
+        let patience = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
+        let why = match tokio::time::timeout(patience, check).await {
+            Ok(Ok(check)) => return to_receipt(archive, check.outcome),
+            Ok(Err(error)) => chain(&error),
+            Err(_) => format!("verification timed out after {} s", patience.as_secs()),
+        };
+        Err(Unverified::NotRead { name: archive.name(), why })
+    }
+}
+
+/// Why a snapshot is not verified.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Unverified {
+    /// Verification found damage, and recorded it in the store.
+    #[error("{name} is damaged: {reason}")]
+    Damaged { name: ArchiveName, reason: String },
+    /// Verification did not finish. The snapshot can still be restored as a last resort.
+    #[error("{name} was uploaded but not verified: {why}")]
+    NotRead { name: ArchiveName, why: String },
+}
+
+/// Converts a verification result into a receipt or an error.
+fn to_receipt(archive: &Archive, outcome: archive::Outcome) -> Result<Receipt, Unverified> {
+    let (name, manifest) = (archive.name(), &archive.manifest);
+    match outcome {
+        archive::Outcome::Sound(found) => {
+            tracing::info!(archive = %name, revision = %found.revision, keys = found.keys, "snapshot verified");
+            Ok(Receipt {
+                id: archive.id,
+                name: name.to_string(),
+                epoch: manifest.epoch,
+                revision: found.revision,
+                keys: found.keys,
+                plain_bytes: manifest.plain.size_bytes,
+                stored_bytes: manifest.stored.size_bytes,
+            })
+        }
+        archive::Outcome::Damaged { reason } => Err(Unverified::Damaged { name, reason }),
+    }
+}
+
+/// Returns the epoch's newest snapshot if it is unverified, and any newer damaged ones. A snapshot with an unreadable
+/// verification record is skipped, because that record cannot be replaced.
+async fn unverified(store: &dyn Store, keys: &Keys, place: &Place) -> Result<(Option<Archive>, Vec<Damaged>), String> {
+    let found = catalogue::newest(store, keys, place.lineage, place.epoch).await;
+    let (newest, damaged) = found.map_err(|error| chain(&error))?;
+    // Verifying again cannot clear a failed drill, and a final snapshot is not a backup of the running cluster.
+    let is_unverified =
+        |listed: &Listed| listed.verified.is_none() && listed.unread.is_none() && listed.drill.is_none();
+    let unverified =
+        newest.filter(is_unverified).map(|listed| listed.archive).filter(|archive| !archive.manifest.sealed);
+    Ok((unverified, damaged))
+}
+
+/// Returns why the next snapshot must wait, if the last two were damaged.
+fn damage_backoff(damaged: &[Damaged], interval: Duration) -> Option<String> {
+    let [Damaged { name, archive: Some(archive), reason }, _, ..] = damaged else { return None };
+    let is_young = !interval.is_zero() && !has_elapsed(archive.manifest.created_at, interval);
+    let waits =
+        || format!("{name} is the second damaged snapshot in a row; retrying once per snapshot interval: {reason}");
+    is_young.then(waits)
+}
+
+/// Returns whether `interval` has elapsed since `then`, or the clock was set back by as much.
+fn has_elapsed(then: jiff::Timestamp, interval: Duration) -> bool {
+    !interval.is_zero() && jiff::Timestamp::now().duration_since(then).unsigned_abs() >= interval
+}
+
+/// Streams a snapshot from etcd to the backup store.
+pub(super) async fn write(
+    store: &dyn Store,
+    keys: &Keys,
+    client: &Client,
+    statement: &Statement,
+) -> Result<Archive, String> {
+    let snapshot = client.within(PART_TIMEOUT).snapshot().await.map_err(|error| chain(&error))?;
+    let (sink, source) = tokio::io::duplex(1 << 20);
+    write_from(store, keys, statement, source, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
+}
+
+/// Uploads the pump's output as a snapshot, and times out if the store stalls.
+async fn write_from(
+    store: &dyn Store,
+    keys: &Keys,
+    statement: &Statement,
+    mut source: DuplexStream,
+    mut pump: JoinHandle<Result<(), String>>,
+) -> Result<Archive, String> {
+    let writing = archive::write(store, keys, statement, SnapshotForm::WithDigest, Compression::default(), &mut source);
+    let mut writing = std::pin::pin!(writing);
+    let upload_timeout = store.patience(0) + UPLOAD_TIMEOUT;
+    let (written, pumped) = tokio::select! {
+        // The upload sees a pump failure only as EOF. The actual error follows shortly.
+        written = &mut writing => (Some(written), tokio::time::timeout(PUMP_ERROR_GRACE, &mut pump).await.ok()),
+        pumped = &mut pump => (tokio::time::timeout(upload_timeout, writing).await.ok(), Some(pumped)),
+    };
+    pump.abort();
+    let why = match pumped {
+        Some(Ok(Err(why))) => Some(why),
+        _ => None,
+    };
+    match (written, why) {
+        (Some(Ok(archive)), _) => Ok(archive),
+        (Some(Err(error)), Some(why)) => Err(format!("{}: {why}", chain(&error))),
+        (Some(Err(error)), None) => Err(chain(&error)),
+        (None, why) => {
+            Err(why.unwrap_or_else(|| format!("completing the upload timed out after {} s", upload_timeout.as_secs())))
+        }
+    }
+}
+
+/// Copies etcd's snapshot stream into a pipe. Each chunk has a timeout, because an open snapshot pins database pages
+/// and makes the file grow.
+async fn pump(mut snapshot: Snapshot, mut sink: DuplexStream, chunk_timeout: Duration) -> Result<(), String> {
+    while let Some(chunk) = snapshot.next().await.map_err(|error| chain(&error))? {
+        if !write_chunk(&mut sink, &chunk.bytes, chunk_timeout).await? {
+            return Ok(());
+        }
+    }
+    sink.shutdown().await.map_err(|error| error.to_string())
+}
+
+/// Writes one chunk. Returns `false` if the upload has already ended.
+async fn write_chunk(sink: &mut DuplexStream, part: &[u8], within: Duration) -> Result<bool, String> {
+    let taken = tokio::time::timeout(within, sink.write_all(part)).await;
+    match taken.map_err(|_| format!("the upload stalled for {} s", within.as_secs()))? {
+        Err(error) if error.kind() == io::ErrorKind::BrokenPipe => Ok(false),
+        other => other.map(|()| true).map_err(|error| error.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use e2d_backup::store::{Fault, MemoryStore};
+
+    /// An unverifiable snapshot is replaced at most once per interval, even with clock skew.
+    #[test]
+    fn an_interval_is_over_when_it_has_passed() {
+        let (now, hour) = (jiff::Timestamp::now(), Duration::from_hours(1));
+        let minutes = |n: i64| jiff::SignedDuration::from_mins(n);
+        for (then, over) in [(-59, false), (-61, true), (59, false), (61, true)] {
+            assert_eq!(has_elapsed(now + minutes(then), hour), over, "{then} minutes");
+        }
+        assert!(!has_elapsed(now - minutes(9999), Duration::ZERO), "none are taken by the plan");
+    }
+
+    /// Persistent damage must not cause a full upload every few minutes.
+    #[test]
+    fn two_damaged_archives_are_enough_for_an_interval() {
+        let hour = Duration::from_hours(1);
+        let damaged = |minutes: i64| {
+            let manifest = include_bytes!("../../../../backup/tests/data/golden/manifest-v1.json");
+            let mut archive = Manifest::decode(manifest).unwrap();
+            archive.manifest.created_at = jiff::Timestamp::now() - jiff::SignedDuration::from_mins(minutes);
+            Damaged { name: archive.name(), archive: Some(Box::new(archive)), reason: "spoilt".to_owned() }
+        };
+        assert_eq!(damage_backoff(&[damaged(5)], hour), None, "once may be the line's fault");
+        assert!(damage_backoff(&[damaged(5), damaged(9)], hour).unwrap().ends_with("spoilt"));
+        assert_eq!(damage_backoff(&[damaged(61), damaged(70)], hour), None);
+    }
+
+    /// A snapshot upload times out whether it stalls midway or at completion, so etcd can release the snapshot.
+    #[tokio::test(start_paused = true)]
+    async fn a_store_that_takes_nothing_is_given_up() {
+        let store = MemoryStore::new();
+        for (parts, message) in [(1_u32, "upload timed out after 660 s"), (100, "upload stalled for 60 s")] {
+            store.fail(Fault::Silent, 1);
+            let (mut sink, source) = tokio::io::duplex(1 << 20);
+            let chunk_timeout = store.patience(0);
+            let pump = tokio::spawn(async move {
+                for part in 0..parts {
+                    // Incompressible data.
+                    let noise: Vec<u8> =
+                        (0..1_u32 << 18).map(|n| ((n ^ part).wrapping_mul(0x9e37_79b9) >> 13) as u8).collect();
+                    write_chunk(&mut sink, &noise, chunk_timeout).await?;
+                }
+                sink.shutdown().await.map_err(|error| error.to_string())
+            });
+            let store = store.clone();
+            let mut written =
+                tokio::spawn(async move { write_from(&store, &Keys::default(), &statement(), source, pump).await });
+            // The paused clock does not auto-advance while a blocking thread compresses.
+            let failed = loop {
+                tokio::select! {
+                    biased;
+                    written = &mut written => break written.unwrap().unwrap_err(),
+                    () = tokio::time::advance(Duration::from_secs(1)) => tokio::task::yield_now().await,
+                }
+            };
+            assert!(failed.contains(message), "{failed}");
+        }
+    }
+
+    /// An upload that ends early reports its own error.
+    #[tokio::test]
+    async fn what_is_taken_no_more_is_no_error() {
+        let (mut sink, source) = tokio::io::duplex(1 << 20);
+        assert_eq!(write_chunk(&mut sink, &[0], Duration::MAX).await, Ok(true));
+        drop(source);
+        assert_eq!(write_chunk(&mut sink, &[0], Duration::MAX).await, Ok(false));
+    }
+
+    fn statement() -> Statement {
+        Statement {
+            lineage: e2d_core::id::LineageId(1),
+            epoch: e2d_core::id::Epoch(1),
+            nonce: Nonce(1),
+            cluster_id: e2d_core::id::ClusterId(1),
+            member_id: e2d_core::id::MemberId(1),
+            node_id: NodeId(1),
+            etcd_version: "3.6.0".to_owned(),
+            revision: e2d_core::id::Revision(1),
+            raft_term: 1,
+            raft_index: 1,
+            sealed: false,
+            created_at: jiff::Timestamp::UNIX_EPOCH,
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! Reason codes of the daemon's runtime. The codes of waits, refusals and failed actions are in the core.
+
+use std::fmt;
+
+/// The stable name of a startup failure, a denied request, a degraded condition or a logged failure.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Code {
+    EtcdCrashLoop,
+    LifecycleRuleDangerous,
+    LifecycleRulesUnreadable,
+    DiscoveryFailed,
+    LifecycleHookFailed,
+    InternalError,
+    ReexecFailed,
+    ListenFailed,
+    DataDirLocked,
+    DataDiskMissing,
+    StateFileUnreadable,
+    EtcdBinaryUnusable,
+    EtcdArgRejected,
+    EtcdAdoptionFailed,
+    EtcdConfigDrift,
+    EtcdHung,
+    RestoreToolUnavailable,
+    StorePathInvalid,
+    CloudProgramFailed,
+    CertificateInvalid,
+    CertificateWarning,
+    CertificateRenewalFailed,
+    GossipKeyInvalid,
+    GossipPublishFailed,
+    BackupKeyInvalid,
+    InvalidRequest,
+    PermissionDenied,
+    TooManyRequests,
+    AdminApiFailed,
+    LeadershipTransferFailed,
+    LocalWriteFailed,
+    CleanupFailed,
+    SystemdNotifyFailed,
+    DeltaChainBroken,
+    DeltaUploadFailed,
+    FinalDeltaFailed,
+    FinalDeltaSkipped,
+    TooManySnapshots,
+    RestoredAlarmDisarmed,
+    QuotaForecast,
+    NoSpaceAlarm,
+    BackupUnrestorable,
+}
+
+impl fmt::Display for Code {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(self, f)
+    }
+}

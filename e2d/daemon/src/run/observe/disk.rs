@@ -1,0 +1,50 @@
+//! Inspects the data directory: at startup, when etcd exits, and after actions that change it.
+
+use crate::disk;
+use crate::run::context::Context;
+use crate::run::convert;
+use crate::run::event::Event;
+use e2d_core::observe::DataDir;
+use e2d_etcd::version::EtcdVersion;
+use e2d_support::error::chain;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::mpsc;
+
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+/// How long I/O errors must persist before the data counts as damaged.
+const UNREADABLE_AFTER: Duration = Duration::from_mins(1);
+
+/// Reports the contents of the data directory, retrying until they are known.
+///
+/// Compatibility depends on etcd's version. A broken etcd binary delays the result, but never marks the data as damaged.
+pub(in crate::run) async fn inspect(context: Arc<Context>, events: mpsc::Sender<Event>) {
+    let mut started = context.now();
+    loop {
+        let now = context.now();
+        let seen = match context.programs.etcd().await {
+            Ok(etcd) => inspect_once(&context, etcd.version, now.since(started) >= UNREADABLE_AFTER).await,
+            Err(error) => {
+                started = now;
+                Some(DataDir::Unseen(format!("failed to get the etcd version: {}", chain(&error))))
+            }
+        };
+        let Some(seen) = seen else { return };
+        let is_known = !matches!(seen, DataDir::Unseen(_));
+        if events.send(Event::Data(seen)).await.is_err() || is_known {
+            return;
+        }
+        tokio::time::sleep(RETRY_DELAY).await;
+    }
+}
+
+/// Returns `None` if the process is exiting.
+async fn inspect_once(context: &Context, etcd: EtcdVersion, is_persistent: bool) -> Option<DataDir> {
+    let (data_dir, store) = (context.data_dir.clone(), context.config.site.store.clone());
+    let task = tokio::task::spawn_blocking(move || match disk::inspect(&data_dir, &store) {
+        Ok(contents) => convert::data(contents, etcd),
+        Err(error) if is_persistent && error.is_of_the_disk() => DataDir::Unreadable(chain(&error)),
+        Err(error) => DataDir::Unseen(chain(&error)),
+    });
+    task.await.ok()
+}

@@ -1,0 +1,184 @@
+//! Polls the local etcd for its status, members, alarms and metrics.
+
+use super::Activity;
+use crate::run::apply::Executor;
+use crate::run::code::Code;
+use crate::run::context::Context;
+use crate::run::event::{EtcdPoll, Event};
+use e2d_core::id::Revision;
+use e2d_core::observe::{Member, Status};
+use e2d_core::word::{KvHash, Space};
+use e2d_etcd::child::Child;
+use e2d_etcd::client::{Alarm, AlarmKind, Client, Kind};
+use e2d_etcd::durable;
+use e2d_etcd::launch::Gate;
+use e2d_etcd::observe::{Ask, Observation, Observer};
+use e2d_etcd::scrape::Metrics;
+use e2d_etcd::stall::Stall;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+use tokio_util::task::AbortOnDropHandle;
+
+/// The polling interval until etcd serves, which bounds the delay in noticing that it does.
+const STARTING_INTERVAL: Duration = Duration::from_millis(50);
+const ACTIVE_INTERVAL: Duration = Duration::from_millis(400);
+const JOINING_INTERVAL: Duration = Duration::from_millis(100);
+/// Must stay below `e2d_core::safety::ETCD_HEARS`, and below the longest gap that counts as continuous polling.
+const IDLE_INTERVAL: Duration = Duration::from_secs(2);
+/// How often etcd's log file is trimmed.
+const TRIM_INTERVAL: Duration = Duration::from_mins(1);
+/// The timeout for hashing the keyspace.
+const HASH_TIMEOUT: Duration = Duration::from_mins(5);
+
+/// The keyspace hash of an etcd that is closed to clients. Hashing reads all data, so it runs in the background.
+#[derive(Default)]
+struct Hash {
+    newest: Option<KvHash>,
+    task: Option<AbortOnDropHandle<Option<KvHash>>>,
+}
+
+impl Hash {
+    /// Returns the latest hash, and starts a new one if the revision has changed.
+    async fn poll(&mut self, client: &Client, revision: Option<Revision>) -> Option<KvHash> {
+        if let Some(done) = self.task.take_if(|task| task.is_finished()) {
+            self.newest = done.await.ok().flatten();
+        }
+        if self.newest.map(|hash| hash.revision) != revision {
+            let client = client.within(HASH_TIMEOUT);
+            self.task.get_or_insert_with(|| {
+                AbortOnDropHandle::new(tokio::spawn(async move {
+                    let hash = client.hash_kv(Revision(0)).await.ok()?;
+                    Some(KvHash { revision: hash.revision, compacted: hash.compacted, hash: hash.hash })
+                }))
+            });
+        }
+        self.newest
+    }
+}
+
+/// Returns whether the marker is from the restore that created this member. Hashing before it is written is wasted.
+fn is_own_marker(marker: &str, child: &Child) -> bool {
+    let token = child.flag("initial-cluster-token");
+    token.is_none_or(|token| token.rsplit('-').next().is_some_and(|claim| marker.contains(claim)))
+}
+
+pub(super) async fn run(
+    context: Arc<Context>,
+    executor: Arc<Executor>,
+    events: mpsc::Sender<Event>,
+    mut activity: watch::Receiver<(Activity, u64)>,
+) {
+    let client = match executor.client().await {
+        Ok(client) => client,
+        Err(error) => {
+            tracing::error!(%error, reason = %Code::InternalError, "failed to create the etcd client");
+            return;
+        }
+    };
+    let mut observer = Observer::new(client.clone(), context.data_dir.clone());
+    let mut trimmed_at = context.now();
+    let mut hash = Hash::default();
+    let mut stall = Stall::default();
+    loop {
+        // A change during this poll triggers the next one.
+        activity.mark_unchanged();
+        let child = executor.child();
+        let now = context.now();
+        let mut serves = false;
+        if let Some(child) = child {
+            if now.since(trimmed_at) >= TRIM_INTERVAL {
+                trimmed_at = now;
+                if let Err(error) = tokio::task::block_in_place(|| child.trim_log()) {
+                    tracing::warn!(%error, reason = %Code::CleanupFailed, "failed to trim etcd's log file");
+                }
+            }
+            let seen = observer.look(Some(&child), now, Ask { members: true, metrics: true }).await;
+            let mut poll = translate(&seen);
+            poll.free_bytes = durable::free_bytes(&context.data_dir).ok();
+            serves = poll.members.is_some();
+            let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
+            poll.stalled = stall.poll(child.pid(), &context.data_dir, now, serves, metrics);
+            if child.gate() == Gate::Gated && serves {
+                let marker = client.marker().await.ok();
+                poll.marker = marker.map(|value| String::from_utf8_lossy(&value.unwrap_or_default()).into_owned());
+                if poll.marker.as_ref().is_some_and(|marker| is_own_marker(marker, &child)) {
+                    poll.hash = hash.poll(&client, poll.status.as_ref().map(|status| status.revision)).await;
+                }
+            } else {
+                hash = Hash::default();
+            }
+            if events.send(Event::Etcd(Box::new(poll))).await.is_err() {
+                return;
+            }
+        } else if events.is_closed() {
+            return;
+        }
+        let pause = match (serves, activity.borrow().0) {
+            (false, _) => STARTING_INTERVAL,
+            (true, Activity::Joining) => JOINING_INTERVAL,
+            (true, Activity::Active) => ACTIVE_INTERVAL,
+            (true, Activity::Idle) => IDLE_INTERVAL,
+        };
+        // If the reconciler has exited, the event queue is closed too, and the next iteration returns.
+        if let Ok(Err(_)) = tokio::time::timeout(pause, activity.changed()).await {
+            tokio::time::sleep(pause).await;
+        }
+    }
+}
+
+/// Derives a learner's status from its metrics. If its own published name arrives inside a raft snapshot, etcd misses
+/// it and serves no requests for seven seconds.
+fn unpublished(metrics: &Metrics) -> Option<Status> {
+    let (true, Some(index)) = (metrics.is_learner == Some(true), metrics.applied) else { return None };
+    let revision = metrics.revision.unwrap_or_default();
+    Some(Status { leader: None, term: 0, index, revision, learner: true })
+}
+
+fn translate(seen: &Observation) -> EtcdPoll {
+    let status = seen.status.as_ref().and_then(|status| status.as_ref().ok());
+    let alarms = status.map(e2d_etcd::client::Status::alarms);
+    let corrupt = alarms.as_ref().map(|alarms| alarms.iter().any(|alarm| alarm.kind == AlarmKind::Corrupt));
+    let is_full = |alarm: &Alarm| (alarm.kind == AlarmKind::NoSpace).then_some(alarm.member);
+    let full = alarms.as_ref().map(|alarms| alarms.iter().filter_map(is_full).collect());
+    let status = status.map(|status| Status {
+        leader: status.leader,
+        term: status.term,
+        index: status.applied,
+        revision: status.revision,
+        learner: status.learner,
+    });
+    let errors = [
+        seen.status.as_ref().and_then(|answer| answer.as_ref().err()),
+        seen.members.as_ref().and_then(|answer| answer.as_ref().err()),
+    ];
+    let locked = errors.into_iter().flatten().any(|error| error.kind == Kind::AuthRequired);
+    let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
+    let members = seen.members.as_ref().and_then(|members| members.as_ref().ok());
+    EtcdPoll {
+        unpublished: status.is_none() && metrics.and_then(unpublished).is_some(),
+        status: status.or_else(|| metrics.and_then(unpublished)),
+        locked,
+        corrupt,
+        full,
+        space: metrics.map(|of| Space {
+            file_bytes: of.database_bytes,
+            used_bytes: of.used_bytes,
+            quota_bytes: of.quota_bytes,
+        }),
+        members: members.map(|members| {
+            let member = |member: &e2d_etcd::client::Member| Member {
+                id: member.id,
+                name: member.name.clone(),
+                peer_url: member.peer_urls.first().cloned().unwrap_or_default(),
+                more_urls: member.peer_urls.iter().skip(1).cloned().collect(),
+                learner: member.learner,
+            };
+            members.iter().map(member).collect()
+        }),
+        at: seen.at,
+        listening_since: seen.listening_since,
+        heard: seen.heard.clone(),
+        ..EtcdPoll::default()
+    }
+}

@@ -1,0 +1,199 @@
+//! Polls the backup store for the lineage object and the list of backups.
+//!
+//! Limitation: a poll is timestamped on completion, because etcd's member list must be read after it. Its contents can
+//! be older by the duration of the poll. Later writes are still conditional on the lineage object's version.
+
+use super::pace;
+use crate::config::store::StoreUrl;
+use crate::metrics::Drilled;
+use crate::run::code::Code;
+use crate::run::context::Context;
+use crate::run::convert::{closed, damaged};
+use crate::run::event::{Event, OwnerKey, StorePoll};
+use crate::status::backups::{apart, last_drill};
+use crate::store::{archives, trouble};
+use e2d_backup::catalogue::{Contents, Reader};
+use e2d_backup::lineage;
+use e2d_core::code::Code as CoreCode;
+use e2d_core::id::Digest;
+use e2d_core::lineage::Lineage;
+use e2d_core::observe::{ArchiveSeen, DrillSeen, StoreView, Trouble, Version};
+use e2d_gossip::{KeyFit, Keyring};
+use e2d_support::error::chain;
+use jiff::Timestamp;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{Mutex, mpsc, watch};
+use tokio::time::Instant;
+
+/// How long a poll may take before the store is reported as unreachable.
+const STORE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The listing limit: seven months of hourly snapshots, or a few megabytes of manifests.
+const MAX_SNAPSHOTS: usize = 5000;
+
+pub(in crate::run) async fn run(
+    context: Arc<Context>,
+    events: mpsc::Sender<Event>,
+    mut pace: watch::Receiver<(Duration, u64)>,
+) {
+    let Some(store) = context.store.clone() else { return };
+    let reader = Reader::new(store, context.archive_keys.clone(), MAX_SNAPSHOTS);
+    let poller = Arc::new(Mutex::new(Poller { reader, warnings: Warnings::default(), listing: None }));
+    let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
+    let (mut previous, mut changed_at) = (None, Instant::now());
+    loop {
+        // A request made after this point gets its own poll, because this one may miss the change.
+        let (mut every, asked) = *pace.borrow_and_update();
+        let mut ttl = Duration::ZERO;
+        if previous.replace((every, asked)) != Some((every, asked)) {
+            changed_at = Instant::now();
+        } else if is_metered {
+            ttl = pace::listing_ttl(every, changed_at.elapsed());
+            every = pace::poll_interval(every, changed_at.elapsed());
+        }
+        let (poller, keyring) = (poller.clone(), context.keyring());
+        let mut task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, ttl).await });
+        // Never overlap polls: each one that hangs would occupy another blocking thread.
+        loop {
+            let (poll, is_done) = match tokio::time::timeout(STORE_TIMEOUT, &mut task).await {
+                Ok(Ok(poll)) => (poll, true),
+                Ok(Err(failed)) => (Err(Trouble::Unreachable(failed.to_string())), true),
+                Err(_) => (Err(Trouble::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs()))), false),
+            };
+            if events.send(Event::Store { asked, poll: Box::new(poll) }).await.is_err() {
+                return;
+            }
+            if is_done {
+                break;
+            }
+        }
+        let _ = tokio::time::timeout(every, pace.changed()).await;
+    }
+}
+
+/// State kept between polls.
+struct Poller {
+    reader: Reader,
+    warnings: Warnings,
+    listing: Option<Listing>,
+}
+
+/// The last listing of the backups.
+struct Listing {
+    at: Instant,
+    /// The version of the lineage object at that time.
+    version: Option<e2d_backup::store::Version>,
+    contents: Contents,
+}
+
+/// The non-fatal problems already logged, so that each poll does not repeat them.
+#[derive(Default)]
+struct Warnings {
+    closed: usize,
+    has_too_many: bool,
+}
+
+impl Warnings {
+    fn log(&mut self, store: &str, contents: &Contents) {
+        let unread = contents.archives.iter().filter_map(|listed| listed.unread.as_ref());
+        let closed: Vec<&String> = contents.unreadable.iter().map(|other| &other.reason).chain(unread).collect();
+        if closed.len() > self.closed {
+            let first = closed.first().map_or("", |reason| reason.as_str());
+            tracing::warn!(
+                store,
+                count = closed.len(),
+                first,
+                reason = %CoreCode::SnapshotUnreadable,
+                "some snapshots or their verification records are unreadable"
+            );
+        }
+        self.closed = closed.len();
+        let (left_out, looked_at) = (contents.left_out, MAX_SNAPSHOTS);
+        if left_out > 0 && !self.has_too_many {
+            tracing::warn!(
+                store,
+                looked_at,
+                left_out,
+                reason = %Code::TooManySnapshots,
+                "too many snapshots; ignoring the oldest until some are pruned"
+            );
+        }
+        self.has_too_many = left_out > 0;
+    }
+}
+
+/// Reads the lineage object, then lists the backups. The store counts as empty only if both succeed.
+/// A listing younger than `ttl` is reused while the lineage object is unchanged.
+async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Result<StorePoll, Trouble> {
+    // Taken first, so that a failed poll leaves nothing to reuse.
+    let cached = poller.listing.take();
+    let object = lineage::read(&**poller.reader.store()).await.map_err(|error| trouble(&error))?;
+    let version = object.as_ref().map(|object| object.version.clone());
+    let listing = match cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl) {
+        Some(cached) => cached,
+        None => Listing {
+            at: Instant::now(),
+            version,
+            contents: poller.reader.read().await.map_err(|error| trouble(&error))?,
+        },
+    };
+    let contents = &poller.listing.insert(listing).contents;
+    poller.warnings.log(&poller.reader.store().describe(), contents);
+    let mut mark = OwnerKey::Newest;
+    let lineage = match object {
+        None => None,
+        Some(object) => {
+            let (lineage, owner) = Lineage::decode(&object.bytes).map_err(|error| Trouble::Malformed(chain(&error)))?;
+            mark = owner_key(keyring, &lineage, &owner);
+            Some((lineage, Version(object.version.0)))
+        }
+    };
+    let lineage_id = lineage.as_ref().map(|(lineage, _)| lineage.lineage);
+    let seen = archives(contents);
+    let counts = |archive: &&ArchiveSeen| {
+        archive.verified && lineage.as_ref().is_some_and(|(lineage, _)| archive.counts_for(lineage))
+    };
+    let newest = seen.iter().filter(counts).max_by_key(|archive| (archive.epoch, archive.revision));
+    let newest = newest.and_then(|newest| contents.find(newest.id));
+    let verified_at = newest.map(|listed| listed.archive.manifest.created_at);
+    let drilled = last_drill(contents, lineage_id, Timestamp::now());
+    let drill = drilled.as_ref().map(|Drilled { epoch, drill, .. }| DrillSeen {
+        epoch: *epoch,
+        ago: apart(Timestamp::now(), drill.ended_at),
+        passed: drill.fault().is_none(),
+    });
+    let view = StoreView {
+        lineage,
+        drill,
+        archives: seen,
+        closed: closed(contents),
+        damaged: damaged(contents),
+        others: contents.others(),
+        ..StoreView::default()
+    };
+    let left_out = u32::try_from(contents.left_out).unwrap_or(u32::MAX);
+    Ok(StorePoll { view, verified_at, drilled, left_out, mark })
+}
+
+/// Returns the owner MAC: a MAC of the lineage ID under the gossip key.
+pub(in crate::run) fn owner(keyring: &Keyring, lineage: &Lineage) -> String {
+    Digest(keyring.owner_mac(&lineage.lineage.0.to_be_bytes())).to_string()
+}
+
+/// Returns the error for a lineage object that another cluster owns.
+pub(in crate::run) fn foreign(lineage: &Lineage) -> Trouble {
+    Trouble::ForeignOwner(format!("lineage {} is signed with a different gossip key", lineage.lineage))
+}
+
+/// Finds the key that produced the owner MAC.
+fn owner_key(keyring: &Keyring, lineage: &Lineage, owner: &str) -> OwnerKey {
+    let Ok(mac) = owner.parse::<Digest>() else { return OwnerKey::Unknown };
+    let id = lineage.lineage.0.to_be_bytes();
+    let fits_keyless = || Keyring::insecure().is_ok_and(|keyless| keyless.verify_owner(&id, &mac.0).is_some());
+    match keyring.verify_owner(&id, &mac.0) {
+        Some(KeyFit::Newest) => OwnerKey::Newest,
+        Some(KeyFit::Other) => OwnerKey::Previous,
+        None if fits_keyless() => OwnerKey::Keyless,
+        None => OwnerKey::Unknown,
+    }
+}

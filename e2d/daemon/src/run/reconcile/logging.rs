@@ -1,0 +1,91 @@
+//! Writes the decision log, and logs waits when they change.
+
+use super::Reconciler;
+use crate::run::code::Code;
+use crate::run::journal::{Entry, Journal};
+use camino::Utf8Path;
+use e2d_core::action::Kind;
+use e2d_core::code::Code as CoreCode;
+use e2d_core::plan::Verdict;
+use e2d_core::report::{Line, Report};
+
+/// The decision log, and the state that keeps repeats out of it.
+pub(super) struct DecisionLog {
+    journal: Journal,
+    /// The plan that was last logged.
+    last_plan: Vec<(&'static str, Summary)>,
+    /// Whether the last write failed.
+    is_failing: bool,
+}
+
+impl DecisionLog {
+    pub(super) fn new(home: &Utf8Path) -> Self {
+        Self { journal: Journal::new(home), last_plan: Vec::new(), is_failing: false }
+    }
+}
+
+/// A verdict without its countdowns, counts and error text.
+#[derive(Debug, PartialEq, Eq)]
+enum Summary {
+    Idle,
+    Wait { code: CoreCode, subject: String },
+    Act(Kind),
+}
+
+fn summarize(line: &Line) -> (&'static str, Summary) {
+    let summary = match &line.verdict {
+        Verdict::Idle => Summary::Idle,
+        Verdict::Wait(reason) => Summary::Wait { code: reason.code(), subject: reason.subject() },
+        Verdict::Act(action) => Summary::Act(action.kind()),
+    };
+    (line.decision, summary)
+}
+
+impl Reconciler {
+    /// Appends an entry to the decision log.
+    pub(super) fn record(&mut self, decision: &str, act: String, outcome: String, reason: Option<String>) {
+        let reasons = reason.into_iter().collect();
+        let entry = Entry { at: jiff::Timestamp::now(), decision: decision.to_owned(), act, outcome, reasons };
+        // A slow disk must not block gossip, which shares this worker.
+        let written = tokio::task::block_in_place(|| self.log.journal.append(&entry));
+        // Warn only once: on a full disk, every write fails.
+        if let Err(error) = &written
+            && !self.log.is_failing
+        {
+            tracing::warn!(%error, reason = %Code::LocalWriteFailed, "failed to write the decision log");
+        }
+        self.log.is_failing = written.is_err();
+    }
+
+    /// Logs the plan's waits if its summary has changed.
+    pub(super) fn log_waits(&mut self, report: &Report) {
+        let plan: Vec<_> = report.lines.iter().map(summarize).collect();
+        if plan == self.log.last_plan {
+            return;
+        }
+        self.log.last_plan = plan;
+        tracing::debug!(plan = %report, "plan");
+        for Line { decision, verdict } in &report.lines {
+            if let Verdict::Wait(reason) = verdict {
+                tracing::info!(waits = format!("{decision}: {reason}"), reason = %reason.code(), "waiting");
+                self.record(decision, reason.to_string(), "waits".to_owned(), Some(reason.code().to_string()));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use e2d_core::id::MemberId;
+    use e2d_core::reason::Reason;
+
+    #[test]
+    fn a_wait_changes_with_its_code_or_subject_only() {
+        let wait = |reason| summarize(&Line { decision: "promote", verdict: Verdict::Wait(reason) });
+        let lag = |member, behind| wait(Reason::CatchingUp { member: MemberId(member), behind });
+        assert_eq!(lag(1, 500), lag(1, 20));
+        assert_ne!(lag(1, 500), lag(2, 500));
+        assert_ne!(lag(1, 500), wait(Reason::Alive(MemberId(1))));
+    }
+}

@@ -1,0 +1,167 @@
+//! Maintains metrics and degraded conditions, and publishes the node's status.
+
+use super::Reconciler;
+use crate::metrics::{Numbers, Picture};
+use crate::run::code::Code;
+use crate::run::keys::Certificates;
+use crate::status::live;
+use e2d_core::action::{Action, Kind};
+use e2d_core::code::Code as CoreCode;
+use e2d_core::observe::{Failure, Policy};
+use e2d_core::plan::{Verdict, resync};
+use e2d_core::reason::Reason;
+use e2d_core::report::Report;
+use e2d_core::time::Moment;
+use e2d_gossip::{State, View};
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// A peer that goes down this soon after its last message left gracefully, so no failure was detected.
+const GRACEFUL_LEAVE: Duration = Duration::from_millis(500);
+
+/// What the admin API and the metrics endpoint report, and the state needed to compute it.
+pub(super) struct Metrics {
+    published: watch::Sender<Arc<Picture>>,
+    /// Counters and gauges, shared copy-on-write with the published status.
+    pub(super) numbers: Arc<Numbers>,
+    /// The decisions that act or wait in the current plan.
+    verdicts: Vec<(&'static str, &'static str)>,
+    /// When the member that is being replaced was last heard from.
+    vacant_since: Option<Moment>,
+    /// When etcd was last serving.
+    served_at: Option<Moment>,
+}
+
+impl Metrics {
+    pub(super) fn new(policy: &Policy, published: watch::Sender<Arc<Picture>>) -> Self {
+        let numbers = Arc::new(Numbers {
+            started: jiff::Timestamp::now(),
+            wanted: policy.size,
+            records_changes: policy.has_store && policy.records_changes,
+            ..Numbers::default()
+        });
+        Self { published, numbers, verdicts: Vec::new(), vacant_since: None, served_at: None }
+    }
+}
+
+/// Returns whether etcd failed repeatedly and has not served since. Failures are kept for a while after a recovery.
+fn is_crash_loop(failure: &Failure, served_at: Option<Moment>) -> bool {
+    failure.count >= 3 && served_at.is_none_or(|at| at <= failure.at)
+}
+
+impl Reconciler {
+    pub(super) fn numbers_mut(&mut self) -> &mut Numbers {
+        Arc::make_mut(&mut self.metrics.numbers)
+    }
+
+    /// Updates the gossip counters and the failure detection time.
+    pub(super) fn count_gossip(&mut self, view: &View) {
+        let now = self.world.now;
+        let lived = |status: &&e2d_gossip::PeerStatus| {
+            let known = self.world.peers.get(&status.peer.node);
+            known.is_some_and(|known| known.alive && known.boot == status.peer.boot)
+        };
+        let died = view.peers.iter().filter(|status| status.state == State::Down).filter(lived);
+        let silent = died.filter_map(|status| Some(now.since(status.last_heard?)));
+        let detection = silent.filter(|silence| *silence > GRACEFUL_LEAVE).max();
+        let numbers = self.numbers_mut();
+        numbers.gossip = Some(view.counters.clone());
+        numbers.detection = detection.or(numbers.detection);
+    }
+
+    /// Counts an action, and measures how long a member replacement took.
+    pub(super) fn count_action(&mut self, action: &Action, done: bool) {
+        *self.numbers_mut().acts.entry((action.kind(), done)).or_default() += 1;
+        let now = self.world.now;
+        match action {
+            Action::Remove(evidence) if done => {
+                let heard = self.world.etcd.heard.get(&evidence.subject().member).copied();
+                self.metrics.vacant_since = Some(heard.unwrap_or(now));
+            }
+            Action::Promote { .. } if done => {
+                if let Some(since) = self.metrics.vacant_since.take() {
+                    self.numbers_mut().replacement = Some(now.since(since));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Counts each decision that starts to act or wait.
+    pub(super) fn count_verdicts(&mut self, report: &Report) {
+        let verdicts = report.lines.iter().filter_map(|line| match line.verdict {
+            Verdict::Idle => None,
+            Verdict::Wait(_) => Some((line.decision, "waits")),
+            Verdict::Act(_) => Some((line.decision, "acts")),
+        });
+        let verdicts: Vec<_> = verdicts.collect();
+        if verdicts == self.metrics.verdicts {
+            return;
+        }
+        let before = std::mem::replace(&mut self.metrics.verdicts, verdicts.clone());
+        for verdict in verdicts.into_iter().filter(|verdict| !before.contains(verdict)) {
+            *self.numbers_mut().verdicts.entry(verdict).or_default() += 1;
+        }
+    }
+
+    /// Updates the degraded conditions that follow from the world and the plan.
+    pub(super) fn update_degraded(&mut self, report: &Report) {
+        let world = &self.world;
+        if world.serves() {
+            self.metrics.served_at = Some(world.now);
+        }
+        let crash_loop = if world.crashes.is_looping() {
+            let next = resync::obstacle(world).unwrap_or("the member is resynced at its next failure");
+            Some(format!("{}; {next}", world.crashes))
+        } else {
+            let failure =
+                world.failures.get(&Kind::Start).filter(|failure| is_crash_loop(failure, self.metrics.served_at));
+            failure.map(|failure| format!("etcd is crash-looping; last failure: {}", failure.message))
+        };
+        let crash_loop = crash_loop.map(|message| format!("{message}. See {}/etcd.log", self.context.home));
+        self.context.degraded.set(Code::EtcdCrashLoop, crash_loop);
+        let damaged = report.lines.iter().filter_map(|line| match &line.verdict {
+            Verdict::Wait(reason @ Reason::SnapshotDamaged { .. }) => Some(reason.to_string()),
+            _ => None,
+        });
+        self.context.degraded.set(CoreCode::SnapshotDamaged, damaged);
+    }
+
+    /// Publishes the current status to the admin API and the metrics endpoint.
+    pub(super) fn publish(&self, report: &Report) {
+        let context = &self.context;
+        let mut advice: Vec<String> =
+            context.config_drift().into_iter().chain(context.restore_unavailable.clone()).collect();
+        advice.extend(context.degraded.messages(Code::LifecycleRuleDangerous));
+        let daemon = live::Daemon {
+            config: &context.config,
+            etcd_version: context.programs.known().version.to_string(),
+            store_url: context.store.as_ref().map(|store| store.describe()),
+            degraded: context.degraded.conditions(),
+            certificates: context.certificates.as_ref().map(Certificates::expiries).unwrap_or_default(),
+            advice,
+        };
+        self.metrics.published.send_replace(Arc::new(Picture {
+            at: Instant::now(),
+            status: live::collect(daemon, &self.world, report, &self.metrics.numbers),
+            numbers: self.metrics.numbers.clone(),
+            verdicts: self.metrics.verdicts.clone(),
+        }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_crash_loop_ends_once_etcd_has_served() {
+        let failure = |count| Failure { count, at: Moment(100), message: String::new() };
+        assert!(!is_crash_loop(&failure(2), None));
+        assert!(is_crash_loop(&failure(3), None));
+        assert!(is_crash_loop(&failure(3), Some(Moment(99))), "it crashed again after serving");
+        assert!(!is_crash_loop(&failure(3), Some(Moment(101))), "it recovered, and may have been stopped since");
+    }
+}

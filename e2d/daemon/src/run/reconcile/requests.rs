@@ -1,0 +1,268 @@
+//! Handles operator requests: the core validates them, the executor applies them, and the decision log records them.
+//!
+//! Requests share the tracks of planned actions, so only one runs at a time on each (S5). A queued request is validated
+//! when its track becomes idle.
+
+use super::Reconciler;
+use crate::admin::order::{Answer, Denial, Order, Request};
+use crate::run::code::Code;
+use crate::run::event::{Event, Outcome};
+use e2d_core::action::{Action, Kind};
+use e2d_core::id::MemberId;
+use e2d_core::lineage::LineageState;
+use e2d_core::observe::{Hold, World};
+use e2d_core::operator::{self, Refused, Will};
+use e2d_core::plan::{TRACKS, Track};
+use e2d_core::reason::Reason;
+use e2d_core::time::Moment;
+use std::collections::VecDeque;
+use std::time::Duration;
+
+/// The maximum number of queued requests.
+const MAX_WAITING: usize = 4;
+
+/// How long a cluster-wide request waits for a fresh poll of the store.
+const POLL_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// How long a defragmentation waits for transient obstacles, such as the previous member catching up.
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The queued requests, and the running one on each track with its reply on success.
+#[derive(Debug, Default)]
+pub(super) struct Requests {
+    waiting: VecDeque<Waiting>,
+    current: [Option<(Waiting, Answer)>; TRACKS.len()],
+}
+
+/// A request that has no reply yet.
+#[derive(Debug)]
+struct Waiting {
+    request: Request,
+    /// When it arrived.
+    since: Moment,
+    /// When it last requested a poll of the store.
+    asked: Moment,
+}
+
+fn track(order: &Order) -> Track {
+    if matches!(order, Order::Save) { Track::Backup } else { Track::Members }
+}
+
+fn denial(refused: &Refused) -> Denial {
+    let denial = match refused {
+        Refused::NoMember(_) => Denial::NotFound(refused.to_string()),
+        Refused::NotLeading { leader: None } | Refused::HeirsAway | Refused::NotLooked => {
+            Denial::Later(refused.to_string())
+        }
+        _ => Denial::Refused(refused.to_string()),
+    };
+    denial.with_reason(refused.code())
+}
+
+/// Describes a request for the decision log.
+fn describe(request: &Request) -> String {
+    let what = match &request.order {
+        Order::Hold { reason, span } => format!("hold automatic actions for {} s: {reason}", span.as_secs()),
+        Order::Release => "release the hold".to_owned(),
+        Order::StepDown => "transfer leadership".to_owned(),
+        Order::Remove { member, .. } => format!("remove member {member}"),
+        Order::Defragment(member) => format!("defragment member {member}"),
+        Order::Save => "take and verify a snapshot".to_owned(),
+        Order::End { will, .. } => match will {
+            Will::Pause => "pause the cluster".to_owned(),
+            Will::Resume => "resume the cluster".to_owned(),
+            Will::Recover => "recover the cluster from the latest surviving data".to_owned(),
+            Will::Restore { archive, .. } => format!("restore the cluster from snapshot {archive}"),
+        },
+    };
+    format!("{what}; requested by {}", request.by)
+}
+
+/// Builds the reply to a successful action, or to a dry run.
+fn done(action: &Action, is_done: bool) -> Answer {
+    match action {
+        Action::Remove(evidence) => Answer::Removal { removed: is_done, because: evidence.because().to_owned() },
+        Action::WriteLineage { lineage, .. } => {
+            Answer::Ended { ordered: is_done, what: action.to_string(), seq: lineage.seq }
+        }
+        other => Answer::Removal { removed: is_done, because: other.to_string() },
+    }
+}
+
+fn hold_reply(outcome: Result<Option<Hold>, String>) -> Result<Answer, Denial> {
+    outcome.map(Answer::Hold).map_err(|error| Denial::Failed(error).with_reason(Code::LocalWriteFailed))
+}
+
+impl Reconciler {
+    /// Handles a request immediately, or queues it.
+    pub(super) async fn on_request(&mut self, request: Request) {
+        let leaving = self.world.stopping || self.service.reexec;
+        match &request.order {
+            _ if leaving => self.reply(request, Err(Denial::stopping())),
+            Order::Hold { reason, span } => {
+                let (reason, span) = (reason.clone(), *span);
+                let outcome = self.issue_hold(&reason, span).await;
+                tracing::info!(reason, seconds = span.as_secs(), "hold placed; automatic actions suspended");
+                self.reply(request, hold_reply(outcome));
+            }
+            Order::Release => {
+                let outcome = self.issue_hold("", Duration::ZERO).await;
+                tracing::info!("hold released; automatic actions resumed");
+                self.reply(request, hold_reply(outcome));
+            }
+            Order::StepDown => self.step_down(request),
+            Order::Remove { member, dry_run: true } => {
+                let validated = operator::remove(&self.world, *member, &request.by);
+                let answer = validated
+                    .map(|evidence| Answer::Removal { removed: false, because: evidence.because().to_owned() });
+                // Dry runs are not recorded in the decision log.
+                let _ = request.answer.send(answer.map_err(|refused| denial(&refused)));
+            }
+            _ if self.requests.waiting.len() >= MAX_WAITING => {
+                let denial = Denial::Later(format!("{MAX_WAITING} requests are already queued; retry later"));
+                self.reply(request, Err(denial.with_reason(Code::TooManyRequests)));
+            }
+            Order::Remove { .. } | Order::Defragment(_) | Order::Save | Order::End { .. } => {
+                self.wait(request, self.world.now);
+            }
+        }
+    }
+
+    fn step_down(&mut self, request: Request) {
+        let successor = match operator::heir(&self.world) {
+            Ok(successor) => successor,
+            Err(Refused::NotLeading { leader: Some((member, name)) }) => {
+                self.reply(request, Ok(Answer::Leader { moved: false, member, name }));
+                return;
+            }
+            Err(refused) => {
+                self.reply(request, Err(denial(&refused)));
+                return;
+            }
+        };
+        let (executor, events, planned) = (self.executor.clone(), self.executor.events(), self.world.now);
+        tokio::spawn(async move {
+            let outcome = executor.move_leader(successor, planned).await;
+            let _ = events.send(Event::LeaderMoved { request, successor, outcome }).await;
+        });
+    }
+
+    /// Replies to a finished leadership transfer.
+    pub(super) fn on_leader_moved(&mut self, request: Request, successor: MemberId, outcome: Result<(), String>) {
+        let listed = self.world.members().unwrap_or_default().iter().find(|member| member.id == successor);
+        let name = listed.map(|member| member.name.clone()).unwrap_or_default();
+        let answer = outcome.map(|()| Answer::Leader { moved: true, member: successor, name });
+        self.reply(request, answer.map_err(|error| Denial::Failed(error).with_reason(Code::LeadershipTransferFailed)));
+    }
+
+    /// Queues a request. Cluster-wide requests and snapshots need a poll of the store that starts after this point.
+    fn wait(&mut self, request: Request, since: Moment) {
+        if matches!(request.order, Order::End { .. } | Order::Save) {
+            self.store_polling.invalidate();
+        }
+        self.requests.waiting.push_back(Waiting { request, since, asked: self.world.now });
+    }
+
+    /// Returns whether a request still needs a poll of the store or, for a pause, a fresh quorum check.
+    fn awaits_poll(&self, waiting: &Waiting) -> bool {
+        let World { now, store, trouble, etcd, policy, .. } = &self.world;
+        let pauses = matches!(waiting.request.order, Order::End { will: Will::Pause, .. }) && self.world.serves();
+        if pauses && etcd.read_at <= Some(waiting.asked) && now.since(waiting.asked) < policy.observation_ttl {
+            return true;
+        }
+        let polls = store.iter().map(|seen| seen.at).chain(trouble.iter().map(|seen| seen.at));
+        let needs_store = matches!(waiting.request.order, Order::End { .. } | Order::Save);
+        needs_store && now.since(waiting.since) < POLL_TIMEOUT && polls.max().is_none_or(|at| at <= waiting.asked)
+    }
+
+    /// Starts the next eligible request on each idle track.
+    pub(super) fn start_requests(&mut self) {
+        for on in TRACKS.into_iter().filter(|on| self.is_idle(*on)).collect::<Vec<_>>() {
+            let is_due = |waiting: &Waiting| track(&waiting.request.order) == on && !self.awaits_poll(waiting);
+            let turn = self.requests.waiting.iter().position(is_due);
+            if let Some(waiting) = turn.and_then(|turn| self.requests.waiting.remove(turn)) {
+                self.start_request(on, waiting);
+            }
+        }
+    }
+
+    fn start_request(&mut self, track: Track, waiting: Waiting) {
+        let Waiting { request, since, .. } = &waiting;
+        if self.world.stopping || self.service.reexec {
+            self.reply(waiting.request, Err(Denial::stopping()));
+            return;
+        }
+        // The client has disconnected.
+        if request.answer.is_closed() {
+            return;
+        }
+        let validated = match &request.order {
+            Order::Remove { member, .. } => operator::remove(&self.world, *member, &request.by).map(Action::Remove),
+            Order::Defragment(member) => operator::defragment(&self.world, *member),
+            Order::End { will, lost, .. } => operator::end(&self.world, *will, lost, &request.by),
+            _ => operator::archive(&self.world).map(|()| Action::Archive),
+        };
+        match validated {
+            // A peer knows a newer lineage object than the last poll returned.
+            Err(Refused::NotLooked) if self.world.now.since(*since) < POLL_TIMEOUT => {
+                let since = *since;
+                self.wait(waiting.request, since);
+            }
+            Err(Refused::Unsafe(Reason::NotDefragmented { .. })) if self.world.now.since(*since) < SETTLE_TIMEOUT => {
+                let since = *since;
+                self.wait(waiting.request, since);
+            }
+            // An earlier write landed although its response was lost.
+            Err(Refused::Stands { epoch, state: LineageState::Live })
+                if matches!(request.order, Order::End { will: Will::Resume, .. }) && waiting.asked > *since =>
+            {
+                let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
+                let what = format!("epoch {epoch} is live");
+                self.reply(waiting.request, Ok(Answer::Ended { ordered: true, what, seq }));
+            }
+            Err(refused) => self.reply(waiting.request, Err(denial(&refused))),
+            Ok(action) if matches!(request.order, Order::End { dry_run: true, .. }) => {
+                let _ = waiting.request.answer.send(Ok(done(&action, false)));
+            }
+            Ok(action) => {
+                tracing::info!(act = %action, by = request.by, "starting requested action");
+                self.requests.current[track as usize] = Some((waiting, done(&action, true)));
+                self.begin(track, "operator", action);
+            }
+        }
+    }
+
+    /// Replies to the request behind a finished action, if any. The action is already in the decision log.
+    pub(super) fn finish_request(&mut self, track: Track, kind: Kind, outcome: &Outcome) {
+        let Some((Waiting { request, since, .. }, done)) = self.requests.current[track as usize].take() else { return };
+        let answer = match outcome {
+            // Retry after a fresh poll: another node may have written first, or this write may have landed.
+            Outcome::Conflict(_) | Outcome::Failed(_)
+                if matches!(request.order, Order::End { .. }) && self.world.now.since(since) < POLL_TIMEOUT =>
+            {
+                self.wait(request, since);
+                return;
+            }
+            Outcome::Conflict(why) | Outcome::Failed(why) => Err(Denial::Failed(why.clone()).with_reason(kind.code())),
+            Outcome::Archived(receipt) => Ok(Answer::Saved((**receipt).clone())),
+            Outcome::Defragmented(done) => Ok(Answer::Defragmented(*done)),
+            _ => Ok(done),
+        };
+        let _ = request.answer.send(answer);
+    }
+
+    fn reply(&mut self, request: Request, answer: Result<Answer, Denial>) {
+        let outcome = match &answer {
+            Ok(Answer::Leader { moved: false, member, .. }) => format!("nothing to do: member {member} is the leader"),
+            Ok(Answer::Leader { member, .. }) => format!("done: member {member} is the leader"),
+            Ok(_) => "done".to_owned(),
+            Err(denial) => denial.to_string(),
+        };
+        let reason = answer.as_ref().err().and_then(Denial::reason).map(str::to_owned);
+        if let Some(reason) = &reason {
+            tracing::info!(act = describe(&request), outcome, reason, "request denied");
+        }
+        self.record("operator", describe(&request), outcome, reason);
+        let _ = request.answer.send(answer);
+    }
+}

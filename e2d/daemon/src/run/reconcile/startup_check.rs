@@ -1,0 +1,43 @@
+//! Answers peers that check, before starting etcd, whether their disk was rolled back.
+
+use super::Reconciler;
+use crate::disk::files;
+use crate::run::code::Code;
+use e2d_core::interview::{self, Question};
+use e2d_core::plan::Track;
+
+impl Reconciler {
+    /// Persists a peer's check, then answers it. Drops it while an action may be writing the same file; the peer
+    /// retries.
+    pub(super) async fn on_startup_check(&mut self, incoming: e2d_gossip::Incoming) {
+        let writing = !self.is_idle(Track::Node);
+        let Ok(question) = serde_json::from_slice::<Question>(&incoming.body) else { return };
+        if writing || question.node != incoming.from.node {
+            return;
+        }
+        let (testimony, recall) = interview::testify(&self.world, &question);
+        // A retry is already persisted.
+        if recall == self.world.recall {
+            self.gossip.answer(&incoming, &testimony).await;
+            return;
+        }
+        let (home, content) = (self.context.home.clone(), recall.clone());
+        let written = tokio::task::spawn_blocking(move || files::recall(&home, &content)).await;
+        match written {
+            Ok(Ok(())) => {
+                self.world.recall = recall;
+                self.gossip.answer(&incoming, &testimony).await;
+            }
+            Ok(Err(error)) => tracing::warn!(
+                %error,
+                reason = %Code::LocalWriteFailed,
+                "failed to persist a peer's startup check; not answering"
+            ),
+            Err(error) => tracing::warn!(
+                %error,
+                reason = %Code::InternalError,
+                "failed to answer a peer's startup check"
+            ),
+        }
+    }
+}
