@@ -6,9 +6,9 @@
 use crate::controller::host::RESOLVERS;
 use crate::controller::{Controller, FOLDER};
 use crate::registration::{Registrar, RegistrationError};
+use crate::restart::Turn;
+use crate::systemd::{self, UnitError};
 use crate::tree::{self, File, Owners};
-use crate::turn::Turn;
-use crate::units::{self, UnitError};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::ValueEnum;
 use e2d_pki::cluster::{Program, Trust, Wanted};
@@ -162,7 +162,7 @@ impl Boot<'_> {
         changes.extend(self.compare(&of_resolvers, apply)?);
         let written = |file: &File| std::fs::metadata(self.root.join(&file.path)).and_then(|seen| seen.modified()).ok();
         if let (Some(written), "/") = (of_resolvers.iter().filter_map(written).max(), self.root.as_str()) {
-            changes.extend(units::restart_older(&RESOLVERS, written, apply).await?);
+            changes.extend(systemd::restart_older(&RESOLVERS, written, apply).await?);
         }
         Ok(changes)
     }
@@ -170,9 +170,9 @@ impl Boot<'_> {
     async fn programs(&self, apply: bool) -> Result<Vec<String>, UnitError> {
         let authority = Trust::Kubernetes.files(&self.root.join(FOLDER)).certificate;
         let mut turn = apply.then(|| Turn::of(self.controller, self.root, &authority));
-        let mut changes = Vec::from_iter(units::set_timer(RENEWAL, apply).await?);
+        let mut changes = Vec::from_iter(systemd::set_timer(RENEWAL, apply).await?);
         for service in self.controller.services() {
-            changes.extend(units::bring_up(&service, &authority, turn.as_mut()).await?);
+            changes.extend(systemd::bring_up(&service, &authority, turn.as_mut()).await?);
         }
         if let Some(turn) = turn {
             turn.give_back().await;
@@ -203,7 +203,7 @@ impl Boot<'_> {
         let mut found = Vec::new();
         for file in files {
             let failed = |source| Cause::File { path: self.root.join(&file.path), source };
-            let Some(difference) = tree::plan(self.root, file, self.owners).map_err(failed)? else { continue };
+            let Some(difference) = tree::diff(self.root, file, self.owners).map_err(failed)? else { continue };
             if apply {
                 tree::apply(self.root, file, self.owners).map_err(failed)?;
             }

@@ -16,12 +16,16 @@
 pub mod boot;
 pub mod cli;
 pub mod cluster;
+mod compat;
 pub mod controller;
 pub mod local;
 pub mod machine;
 pub mod probe;
 pub mod registration;
+pub mod restart;
 pub mod service;
+pub mod systemd;
 pub mod tree;
-pub mod turn;
-pub mod units;
+
+#[doc(hidden)]
+pub use compat::{turn, units};

@@ -5,10 +5,13 @@
 //! every verb is a file written or read, and nothing is lost when either side ends. Three controllers stand in network namespaces; one stands on this
 //! machine's own address and takes no root.
 
-mod gate;
+pub mod commands;
 mod machine;
 pub mod place;
+mod proxy;
 pub(crate) mod session;
-pub mod tend;
+pub mod supervisor;
 mod unit;
-pub mod verbs;
+
+#[doc(hidden)]
+pub use crate::compat::{tend, verbs};

@@ -13,6 +13,9 @@ use std::io;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use zeroize::Zeroizing;
 
+#[doc(hidden)]
+pub use crate::compat::plan;
+
 /// Who may read a file besides root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Private {
@@ -71,7 +74,7 @@ impl File {
 }
 
 /// In what the file under `root` is not as it should be; `None` if it is.
-pub fn plan(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<Option<Difference>> {
+pub fn diff(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<Option<Difference>> {
     let path = root.join(&file.path);
     if !folders(root, file).all(|folder| is_open(&folder)) {
         return Ok(Some(if path.exists() { Difference::Access } else { Difference::Missing }));

@@ -2,7 +2,7 @@
 
 use super::failed;
 use crate::local::place::{PICTURE, Picture, Place, Setting};
-use crate::local::{session, tend, verbs};
+use crate::local::{commands, session, supervisor};
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};
 use e2d_terminal::exit::Failure;
@@ -79,25 +79,25 @@ impl LocalArgs {
     pub(super) fn carry_out(self) -> Result<(), Failure> {
         let place = Place(camino::absolute_utf8(self.folder.unwrap_or_else(folder)).map_err(Failure::failed)?);
         let outcome = match self.verb {
-            LocalVerb::Up(args) => args.setting().and_then(|setting| verbs::up(&place, Some(&setting))),
+            LocalVerb::Up(args) => args.setting().and_then(|setting| commands::up(&place, Some(&setting))),
             LocalVerb::Status(args) => return args.carry_out(&place),
             LocalVerb::Kubeconfig => {
                 // First, so that nobody who takes what is not there reaches another cluster by that.
                 output::print(&format!("{}\n", place.kubeconfig()))?;
-                verbs::write_kubeconfig(&place)
+                commands::write_kubeconfig(&place)
             }
-            LocalVerb::Kill { number } => verbs::kill(&place, number),
-            LocalVerb::Pause => verbs::pause(&place),
-            LocalVerb::Resume => verbs::up(&place, None),
-            LocalVerb::Down { delete: true } => verbs::delete(&place),
-            LocalVerb::Down { delete: false } => verbs::down(&place).map(|keeps_disks| {
+            LocalVerb::Kill { number } => commands::kill(&place, number),
+            LocalVerb::Pause => commands::pause(&place),
+            LocalVerb::Resume => commands::up(&place, None),
+            LocalVerb::Down { delete: true } => commands::delete(&place),
+            LocalVerb::Down { delete: false } => commands::down(&place).map(|keeps_disks| {
                 if keeps_disks {
                     output::note(
                         "not all of it is in an archive: the disks are kept, and the next `up` goes on with them",
                     );
                 }
             }),
-            LocalVerb::Tend => tend::run(&place),
+            LocalVerb::Tend => supervisor::run(&place),
         };
         outcome.map_err(failed)
     }
@@ -124,9 +124,9 @@ impl UpArgs {
 
 impl StatusArgs {
     fn carry_out(&self, place: &Place) -> Result<(), Failure> {
-        let is_tended = verbs::is_tended(place).map_err(failed)?;
+        let is_running = commands::is_running(place).map_err(failed)?;
         let picture: Option<Picture> = place.read(PICTURE).map_err(Failure::failed)?;
-        let picture = picture.filter(|_| is_tended).unwrap_or_default();
+        let picture = picture.filter(|_| is_running).unwrap_or_default();
         if self.output == Format::Json {
             return output::print(&output::json(&picture)?);
         }

@@ -3,8 +3,8 @@
 //! It lives on a thread of its own, which is inside the controller's network namespace where there is one: its programs and its questions to them are
 //! so too.
 
-use super::gate::Serving;
 use super::place::{ControllerPicture, Order, Place};
+use super::proxy::Serving;
 use super::unit::Unit;
 use crate::boot::{Boot, Step};
 use crate::controller::{Controller, FOLDER};

@@ -12,9 +12,9 @@ pub use machine::{Machine, only_child};
 
 use anyhow::{Context, Result, bail};
 use camino::Utf8PathBuf;
+use control_plane::local::commands::is_running;
 use control_plane::local::place::{PICTURE, Picture, Place};
-use control_plane::local::verbs::is_tended;
-use control_plane::units::children;
+use control_plane::systemd::children;
 use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Scratch, Signal};
 use rustix::process::{Pid, kill_process};
 use std::process::{Command, Output, Stdio};
@@ -294,7 +294,7 @@ struct Plane {
 
 impl Drop for Plane {
     fn drop(&mut self) {
-        if is_tended(&Place(self.folder.clone())).unwrap_or(false) {
+        if is_running(&Place(self.folder.clone())).unwrap_or(false) {
             // The test has failed already.
             let _ = said(Command::new(&self.program).args(["local", "down", "--folder", self.folder.as_str()]));
         }

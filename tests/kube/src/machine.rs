@@ -4,7 +4,7 @@
 use crate::said;
 use anyhow::{Context, Result, ensure};
 use camino::Utf8PathBuf;
-use control_plane::units::children;
+use control_plane::systemd::children;
 use e2d_testkit::{Door, EtcdVersion, LogGate, Network, Parts, Process, Scratch, wait_for};
 use std::process::Command;
 use std::sync::Arc;

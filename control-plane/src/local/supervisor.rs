@@ -1,8 +1,8 @@
 //! The supervisor of a local control plane: one process for all of its controllers, for as long as they are wanted.
 
-use super::gate::{self, Serving};
 use super::machine::Machine;
 use super::place::{ControllerPicture, ORDER, Order, PICTURE, Picture, Place, Setting};
+use super::proxy::{self, Serving};
 use crate::cluster::{self, Cluster, ClusterFile};
 use crate::controller::{Controller, SharedSecrets};
 use crate::machine::Machine as Identity;
@@ -56,7 +56,7 @@ pub fn run(place: &Place) -> Result<()> {
     };
     let serving = Serving::default();
     if let Some(network) = &network {
-        gate::open(setting.port, network.node(Network::HUB).door()?, serving.clone())
+        proxy::open(setting.port, network.node(Network::HUB).door()?, serving.clone())
             .with_context(|| format!("cannot listen on port {}", setting.port))?;
     }
     let (orders, order) = watch::channel(Order::Up);

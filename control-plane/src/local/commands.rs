@@ -1,7 +1,7 @@
 //! What people do with a local control plane. Each verb writes or reads files of its folder; the supervisor does the rest.
 
 use super::place::{ControllerPicture, ORDER, Order, PICTURE, Picture, Place, SETTING, Setting};
-use super::tend::{PROGRAMS, find_one, named};
+use super::supervisor::{PROGRAMS, find_one, named};
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pki::cluster::{Trust, administrator};
@@ -31,7 +31,7 @@ pub fn up(place: &Place, setting: Option<&Setting>) -> Result<()> {
         (Some(_), None) if place.0.read_dir().is_ok_and(|mut entries| entries.next().is_some()) => {
             bail!("{} holds other things: a control plane takes a folder of its own", place.0)
         }
-        (Some(setting), Some(former)) if *setting != former && is_tended(place)? => {
+        (Some(setting), Some(former)) if *setting != former && is_running(place)? => {
             bail!("another control plane runs in {}: end it first with `control-plane local down`", place.0)
         }
         (Some(setting), Some(former)) if setting.controllers != former.controllers && place.has_disks() => {
@@ -50,7 +50,7 @@ pub fn up(place: &Place, setting: Option<&Setting>) -> Result<()> {
         fs_err::create_dir_all(folder)?;
     }
     place.write(ORDER, &Order::Up)?;
-    if is_tended(place)? {
+    if is_running(place)? {
         // After a pause that was broken off it would wait for ever. A cluster that is not paused says so, which is as well.
         let _ = tell_e2d(place, &["resume"]);
     } else {
@@ -63,7 +63,7 @@ pub fn up(place: &Place, setting: Option<&Setting>) -> Result<()> {
 }
 
 /// Whether a supervisor looks after it.
-pub fn is_tended(place: &Place) -> Result<bool> {
+pub fn is_running(place: &Place) -> Result<bool> {
     match fs_err::File::open(place.lock()) {
         Ok(file) => Ok(file.file().try_lock().is_err()),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(false),
@@ -93,11 +93,11 @@ fn wait_until_ready(place: &Place) -> Result<()> {
     loop {
         std::thread::sleep(TICK);
         let picture: Picture = place.read(PICTURE)?.unwrap_or_default();
-        let is_tended = is_tended(place)?;
-        if is_tended && picture.is_ready() {
+        let is_running = is_running(place)?;
+        if is_running && picture.is_ready() {
             return Ok(());
         }
-        if !is_tended && begun.elapsed() > 10 * TICK {
+        if !is_running && begun.elapsed() > 10 * TICK {
             let log = fs_err::read_to_string(supervisor_log(place))?;
             let said = if log.is_empty() { "it said nothing" } else { log.trim_start_matches("error: ").trim_end() };
             bail!("the supervisor ended: {said}");
@@ -155,7 +155,7 @@ pub fn kill(place: &Place, number: u8) -> Result<()> {
     if !(1..=setting.controllers).contains(&number) {
         bail!("there is no controller {number}: there are {}", setting.controllers);
     }
-    if !is_tended(place)? {
+    if !is_running(place)? {
         bail!("the control plane does not run: start it with `control-plane local up`");
     }
     let death = place.death(number);
@@ -166,7 +166,7 @@ pub fn kill(place: &Place, number: u8) -> Result<()> {
 /// Has e2d gather everything in one archive, and ends all machines with their disks.
 pub fn pause(place: &Place) -> Result<()> {
     place.setting()?;
-    if !is_tended(place)? {
+    if !is_running(place)? {
         bail!("the control plane does not run");
     }
     // Who comes while the others are paused would have them go on.
@@ -182,7 +182,7 @@ pub fn down(place: &Place) -> Result<bool> {
     let has_e2d =
         |one: &ControllerPicture| one.programs.iter().any(|program| program.name == "e2d" && program.is_ready);
     // Who comes while the others are paused would have them go on.
-    let may_pause = is_tended(place)? && !picture.controllers.is_empty() && picture.controllers.iter().all(has_e2d);
+    let may_pause = is_running(place)? && !picture.controllers.is_empty() && picture.controllers.iter().all(has_e2d);
     let is_paused = may_pause && tell_e2d(place, &["pause", "--yes"]).is_ok();
     end(place, if is_paused { Order::Gone } else { Order::Off })?;
     Ok(place.has_disks())
@@ -205,7 +205,7 @@ fn end(place: &Place, order: Order) -> Result<()> {
     place.setting()?;
     place.write(ORDER, &order)?;
     let disks = place.disks();
-    wait(GONE_WITHIN, "all machines to be gone", || Ok(!is_tended(place)? && !is_used(&disks)))?;
+    wait(GONE_WITHIN, "all machines to be gone", || Ok(!is_running(place)? && !is_used(&disks)))?;
     // Those of a supervisor that died are still there.
     if order == Order::Gone && disks.exists() { Ok(fs_err::remove_dir_all(disks)?) } else { Ok(()) }
 }

@@ -3,8 +3,8 @@
 //! What a program was started with is read off its process, so nobody has to remember what was changed since.
 
 use crate::probe;
+use crate::restart::{NotYet, Turn};
 use crate::service::Service;
-use crate::turn::{NotYet, Turn};
 use camino::Utf8Path;
 use e2d_pki::cluster::Program;
 use rustix::time::{ClockId, clock_gettime};
