@@ -1,7 +1,6 @@
-//! What a node can do: one value an act, with nothing left to decide.
+//! The actions that a plan can request.
 //!
-//! Each is idempotent: done twice, or found done, it changes nothing more. What destroys carries
-//! [`Evidence`], which only [`crate::safety`] can make.
+//! Every action is idempotent. Destructive ones carry [`Evidence`], which only [`crate::safety`] can construct.
 
 mod message;
 
@@ -15,7 +14,7 @@ use crate::observe::{Gate, Version};
 use crate::safety::{Death, Evidence, Obsolete};
 use std::net::SocketAddr;
 
-/// Whether etcd founds its cluster or joins one; it looks only when its data directory is empty.
+/// The initial cluster state, which etcd reads only when its data directory is empty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cluster {
     /// `--initial-cluster-state=new`
@@ -24,48 +23,48 @@ pub enum Cluster {
     Existing,
 }
 
-/// How etcd is to be started.
+/// The parameters for starting etcd.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Launch {
     /// `--name`
     pub name: String,
-    /// The cluster it must find itself in.
+    /// The expected cluster and member.
     pub place: Place,
-    /// Whether it founds or joins.
+    /// Whether etcd bootstraps or joins.
     pub cluster: Cluster,
     /// `--initial-cluster`: name and peer URL.
     pub members: Vec<(String, String)>,
     /// `--initial-cluster-token`
     pub token: String,
-    /// Who may reach its client port.
+    /// Whether the client port is open to clients.
     pub gate: Gate,
-    /// Whether it compares its data with the other members' before it serves. Only where a quorum serves by now: members
-    /// that start together would wait for each other's answer.
+    /// Whether to run the initial corruption check. This needs a serving quorum, because members that start together
+    /// would wait for each other.
     pub compares: bool,
 }
 
-/// What to do.
+/// An action for the daemon to apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Make the file `identity` durable, and after it an empty `state`.
+    /// Persist the `identity` file, then an empty `state`.
     Identify(Identity),
-    /// Make the file `state` durable.
+    /// Persist the `state` file.
     Remember(Box<State>),
-    /// Make the file `seen` durable.
+    /// Persist the `seen` file.
     Recall(Box<Recall>),
-    /// Put the question about our own disk to the members last known, until they answer.
+    /// Send the startup check to the last known members until they answer.
     Interview {
-        /// The count of starts that is asked about; it is durable already.
+        /// The start counter, which is already persisted.
         start: u64,
     },
-    /// Write the lineage object if the store still holds the version named.
+    /// Write the lineage object conditionally.
     WriteLineage {
-        /// The version it replaces; `None`: there must be none.
+        /// The version to replace; `None` requires that no object exists.
         replaces: Option<Version>,
         /// The new content.
         lineage: Box<Lineage>,
     },
-    /// Restore an archive into the empty data directory.
+    /// Restore a snapshot into the empty data directory.
     Restore {
         /// What to restore.
         source: Source,
@@ -74,75 +73,74 @@ pub enum Action {
     },
     /// Start etcd.
     Start(Box<Launch>),
-    /// Stop etcd in order; hand leadership over first, if it leads and somebody can take it.
+    /// Stop etcd gracefully, transferring leadership first if possible.
     Stop {
-        /// Why.
+        /// The cause.
         why: StopReason,
     },
     /// Move etcd's data into quarantine.
     Quarantine(Evidence<Obsolete>),
-    /// Write the marker and delete the volatile prefix, through raft, in one transaction.
+    /// Write the restore marker and delete the volatile prefix in one transaction.
     MarkRestored {
-        /// The archive that was restored, for the marker's text.
+        /// The restored snapshot, which the marker names.
         archive: ArchiveId,
     },
     /// Add a learner.
     AddLearner {
-        /// For which disk.
+        /// The joining node.
         node: NodeId,
-        /// Where it will listen.
+        /// Its peer URL.
         peer_url: String,
     },
-    /// Give a learner its vote.
+    /// Promote a learner to voter.
     Promote {
-        /// Which.
+        /// The learner.
         member: MemberId,
     },
     /// Remove a member.
     Remove(Evidence<Death>),
-    /// Take etcd's alarm over members that differ back.
+    /// Disarm the CORRUPT alarm.
     Disarm,
-    /// Make an archive of the newest backup of another program that lies in the store, and verify it.
+    /// Import and verify the latest Go e2d backup in the store.
     Import,
-    /// Drop history up to a revision, for want of space.
+    /// Compact history to free space.
     Compact {
-        /// Which; it stays.
+        /// The oldest revision to keep.
         to: Revision,
     },
-    /// Make a member's database as small as what is in use of it. The member answers nothing meanwhile.
+    /// Defragment a member, which blocks it meanwhile.
     Defragment {
-        /// Which.
+        /// The member.
         member: MemberId,
-        /// Where clients reach it.
+        /// Its client URL.
         url: String,
-        /// Who is to lead instead of it first.
+        /// The member to transfer leadership to first.
         heir: Option<MemberId>,
     },
-    /// Take etcd's alarm over its quota back, of these members alone.
+    /// Disarm NOSPACE alarms.
     LiftAlarm {
-        /// Which.
+        /// The members whose alarms to disarm.
         members: Vec<MemberId>,
     },
-    /// Take a full archive, read it back and verify it.
+    /// Take and verify a snapshot.
     Archive,
-    /// Make an archive of all that this sealed disk holds, whether it knew that to be agreed on or not, and verify it.
+    /// Take and verify a snapshot of this sealed disk, including entries not known to be committed.
     Conserve,
-    /// Read an archive back that leads further than all that were verified, before those are restored.
+    /// Before a restore, verify a snapshot that is newer than all verified ones.
     ReadBack {
-        /// Which.
+        /// The snapshot.
         archive: ArchiveId,
     },
-    /// Delete the backups that no rule keeps.
+    /// Delete expired backups.
     Prune,
-    /// Restore a backup for practice, with all changes that were recorded since, start an etcd on it that nobody else reaches, and compare it with the
-    /// cluster.
+    /// Run a restore drill: restore a snapshot and its deltas into a private etcd, and compare it with the cluster.
     Drill {
-        /// Which archive.
+        /// The snapshot.
         archive: ArchiveId,
     },
-    /// End the process: only a person can mend this (exit 78).
+    /// Exit with code 78, because operator action is required.
     Refuse {
-        /// What is wrong.
+        /// The cause.
         why: Refusal,
     },
 }
@@ -152,22 +150,22 @@ pub enum Action {
 pub enum StopReason {
     /// A newer epoch is known, or another claim of the same one.
     Fenced {
-        /// The epoch that it runs in.
+        /// The local epoch.
         ours: Epoch,
         /// The epoch that is known.
         known: Epoch,
     },
-    /// This disk's identity is given up.
+    /// This node's ID was retired.
     Abandoned,
-    /// It runs gated and is to serve.
+    /// A restored member restarts to open to clients.
     Reopen,
-    /// The process was told to stop.
+    /// e2d is shutting down.
     Shutdown,
     /// Another machine, at this address, runs a copy of this disk.
     Cloned(SocketAddr),
-    /// It leads, and a majority of the others holds something else than it does.
+    /// It is the leader, and its keyspace hash differs from the majority's.
     Differs,
-    /// Its epoch is to end, by order.
+    /// The epoch is pausing.
     Sealing(Epoch),
     /// It makes no progress, while the other voters are healthy.
     Hung,
@@ -175,14 +173,14 @@ pub enum StopReason {
     Republish,
 }
 
-/// Why e2d ends with exit code 78.
+/// Why e2d exits with code 78.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
     /// The data is of another lineage than the store's.
     OtherLineage {
-        /// What the disk belongs to.
+        /// The disk's lineage.
         disk: String,
-        /// What the store shows.
+        /// The store's lineage.
         store: String,
     },
     /// The data was written by a newer etcd.
@@ -191,9 +189,9 @@ pub enum Refusal {
     ForeignOwner(String),
     /// The store's lineage belongs to a cluster with another gossip key.
     ForeignStore(String),
-    /// The nodes' stores are not one shared place.
+    /// The nodes do not share one store.
     StoreNotShared(String),
-    /// The data directory holds a member of another cluster than its record says.
+    /// The data belongs to a different member than the `state` file records.
     DataMismatch(String),
 }
 
@@ -213,7 +211,7 @@ impl Refusal {
 }
 
 impl Action {
-    /// Which kind of act it is.
+    /// Returns the kind of this action.
     #[must_use]
     pub fn kind(&self) -> Kind {
         match self {
@@ -244,8 +242,8 @@ impl Action {
         }
     }
 
-    /// Whether an operator's hold forbids it: all that changes the cluster, or gives data up. What
-    /// keeps a member running on its own data goes on.
+    /// Returns whether a hold blocks this action. A hold blocks cluster changes and discarding data, but not running a
+    /// member on its own data.
     #[must_use]
     pub fn is_held(&self) -> bool {
         match self {
@@ -264,7 +262,7 @@ impl Action {
             | Self::Stop { why: StopReason::Differs | StopReason::Hung } => true,
             Self::Remember(state) => match state.phase {
                 Phase::Abandoned => true,
-                // A vow, and a founder's promise: without a store they are what a birth is made of.
+                // Without a store, votes and commitments are the bootstrap itself.
                 Phase::Empty => !state.vows.is_empty(),
                 Phase::Founding => state.start == 0 && !state.ran,
                 Phase::Joining | Phase::Member | Phase::Sealed => false,

@@ -4,13 +4,13 @@
 //! an hour, may not list a new one for minutes, and omits other accounts and regions. So absence counts only in the
 //! recorded account and region, and only once eventual consistency is ruled out.
 
+pub use crate::observe::{Cloud, InstanceState};
+
 use crate::code::Code;
-use crate::lineage::{LaunchInfo, Recorded};
-use crate::observe::World;
+use crate::lineage::Recorded;
+use crate::observe::{Unproved, World};
 use crate::safety;
-use crate::time::Moment;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::time::Duration;
 
 /// A listing that shows this instance also shows any live instance launched this many seconds earlier.
@@ -20,17 +20,6 @@ pub const ABSENT_FOR: Duration = Duration::from_mins(10);
 /// A longer gap between two listings restarts that count, as a failed query does.
 const MAX_QUERY_GAP: Duration = Duration::from_mins(2);
 
-/// The state of an EC2 instance.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum InstanceState {
-    /// `running`.
-    Running,
-    /// `terminated`: the instance can never start again.
-    Terminated,
-    /// Any other state, by EC2's name for it.
-    Other(String),
-}
-
 /// The complete answer to one query by instance id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Listing {
@@ -38,42 +27,6 @@ pub struct Listing {
     pub asked: BTreeSet<String>,
     /// The instances that EC2 listed, including this node's.
     pub states: BTreeMap<String, InstanceState>,
-}
-
-/// Why an instance is not proved terminated.
-#[derive(Clone, Debug, PartialEq, Eq)]
-enum Unproved {
-    Listed(InstanceState),
-    Unlisted { since: Moment },
-    NoLaunchInfo,
-    Elsewhere { recorded: LaunchInfo, own: LaunchInfo },
-}
-
-/// What this node knows from EC2.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Cloud {
-    /// The availability zones of the discovered instances; `None` until discovery has succeeded.
-    pub zones: Option<BTreeSet<String>>,
-    unproved: BTreeMap<String, Unproved>,
-    listed_at: Moment,
-    error: Option<String>,
-}
-
-impl Cloud {
-    /// Returns whether gossip fails to reach a member whose instance is running.
-    pub(crate) fn has_unreachable_member(&self) -> bool {
-        self.unproved.values().any(|why| *why == Unproved::Listed(InstanceState::Running))
-    }
-}
-
-impl fmt::Display for InstanceState {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Running => "running",
-            Self::Terminated => "terminated",
-            Self::Other(name) => name,
-        })
-    }
 }
 
 impl World {

@@ -1,10 +1,10 @@
-//! What is ordered to become of an epoch.
+//! A request to pause, resume, recover or restore the cluster.
 //!
-//! An order stands in the lineage object, so that any node can carry it on, and whoever orders something else finds it. How it is carried out is in
-//! [`crate::plan::ending`].
+//! The request is stored in the lineage object, so any node can continue it and a later request sees it.
+//! [`crate::plan::ending`] carries it out.
 
 use crate::id::MemberId;
-use crate::lineage::Source;
+use crate::source::Source;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 

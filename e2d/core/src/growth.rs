@@ -1,7 +1,7 @@
-//! When a database will have reached its quota, by how it grew.
+//! Forecasts when a database will reach its quota.
 //!
-//! What is in use rises with each write and falls with each compaction, which most clusters see every few minutes, or once an hour. So the lowest of
-//! each hour is looked at, and the later half of these hours compared with the earlier one.
+//! Usage rises with writes and falls with each compaction, so the forecast takes each hour's minimum and compares the
+//! later half of those hours with the earlier half.
 
 use crate::time::Moment;
 use crate::word::Space;

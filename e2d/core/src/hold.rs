@@ -1,9 +1,8 @@
-//! An operator's order to change nothing by itself: how it travels, how long it lasts, which one counts.
+//! Operator holds, which suspend automatic actions until they are released or expire.
 //!
-//! It is told by gossip and kept on every disk. It carries the time that *remains*, and each node counts
-//! that down on its own monotonic clock, so that no wall clock matters. Of two orders the later counts: a
-//! release is a later order for no time at all. Of one order heard twice the shorter rest counts, so that
-//! no copy of it, however old, makes it last longer. A hold that nobody releases ends by itself.
+//! A hold is gossiped and stored on every node. It carries its remaining time, which each node counts down on its
+//! monotonic clock. The later of two requests wins, and a release is a request with zero duration. Between two copies
+//! of one request the shorter remaining time wins, so a stale copy cannot extend a hold.
 
 use crate::memory;
 use crate::observe::Hold;

@@ -1,9 +1,6 @@
-//! The names of things, as types of their own.
+//! Typed identifiers, so that a node ID cannot be passed as a member ID.
 //!
-//! No function of ours takes a bare number or string where one of these is meant: a node is not a
-//! member, and a member of one cluster is not the member of another with the same bits. Nothing
-//! here is ever derived from a clock or from an address, but for etcd's own ids (see
-//! [`crate::raftid`]).
+//! Only etcd's own IDs derive from an address or a clock (see [`crate::raftid`]).
 
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};

@@ -1,5 +1,4 @@
-//! How observations enter the world. The shell and the simulator share these, so that both know the
-//! same things after the same events.
+//! Applies observations and action results to the world. The daemon and the simulator share this code.
 
 use crate::action::Kind;
 use crate::id::{BootId, MemberId, NodeId, Revision};

@@ -1,8 +1,9 @@
-//! The supervisor's pure core.
+//! The pure core of e2d: observed state goes in, and actions and their reasons come out.
 //!
-//! What a node knows goes in as plain data; what it should do next, and why, comes out. There is no
-//! IO, no clock, no randomness, no async and no hash map in this crate, and `clippy.toml` beside it
-//! keeps it so.
+//! Dependencies point one way. [`observe`] holds the data; [`safety`] and the private `query` module answer questions
+//! about it; the private `step` module holds procedures that several decisions share; [`plan`] and [`operator`] decide.
+//!
+//! The crate has no IO, clock, randomness, async or hash maps, which its `clippy.toml` enforces.
 
 pub mod action;
 pub mod cloud;
@@ -20,12 +21,16 @@ pub mod memory;
 pub mod observe;
 pub mod operator;
 pub mod plan;
+mod query;
 pub mod quorum;
 pub mod raftid;
 pub mod reason;
 pub mod report;
 pub mod retention;
 pub mod safety;
+mod source;
+mod step;
 pub mod time;
+mod verdict;
 pub mod vow;
 pub mod word;

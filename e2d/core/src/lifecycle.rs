@@ -9,7 +9,7 @@ use crate::id::NodeId;
 use crate::lineage::{LineageState, Recorded};
 use crate::memory::Phase;
 use crate::observe::{Gate, World};
-use crate::plan::changes;
+use crate::query::{deltas, health};
 use crate::quorum;
 use crate::word::{Departure, Word};
 use std::fmt;
@@ -78,7 +78,7 @@ pub fn readiness(world: &World) -> Readiness {
     });
     let is_spare = world.state.phase == Phase::Empty
         && world.store_view().is_some() == world.policy.has_store
-        && other_voters(world, |word| word.departure == Departure::Staying) >= world.policy.size;
+        && health::other_voters(world, |word| word.departure == Departure::Staying) >= world.policy.size;
     if is_serving_voter(world) || is_spare || (is_paused && !world.policy.resumes) {
         return Readiness::Ready;
     }
@@ -91,10 +91,10 @@ pub fn readiness(world: &World) -> Readiness {
 /// Lists the instances whose members keep this spare from becoming ready.
 #[must_use]
 pub fn unhealthy_instances(world: &World) -> Vec<&str> {
-    let is_spare = world.state.phase == Phase::Empty && other_voters(world, |_| true) > 0;
+    let is_spare = world.state.phase == Phase::Empty && health::other_voters(world, |_| true) > 0;
     let is_down =
         |member: &&Recorded| world.words().any(|(node, word)| Some(node) == member.node && !word.serves_clients());
-    voters(world).filter(|_| is_spare).filter(is_down).filter_map(|member| member.instance.as_deref()).collect()
+    health::voters(world).filter(|_| is_spare).filter(is_down).filter_map(|member| member.instance.as_deref()).collect()
 }
 
 /// Returns why this node should keep serving despite its termination notice; `None` if it should stop now.
@@ -108,12 +108,12 @@ pub fn delay(world: &World) -> Option<Delay> {
     if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_WITHIN {
         return Some(Delay::FirstSnapshot);
     }
-    let is_voter = |node: NodeId| voters(world).any(|member| member.node == Some(node));
+    let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
     let has_successor = world.words().any(|(node, word)| word.departure == Departure::Staying && !is_voter(node));
-    let remaining = other_voters(world, |word| word.departure != Departure::Stopping);
+    let remaining = health::other_voters(world, |word| word.departure != Departure::Stopping);
     if !has_successor || world.policy.size == 1 {
         // When the group scales to zero, no voter stays.
-        let has_survivor = other_voters(world, |word| word.departure == Departure::Staying) > 0;
+        let has_survivor = health::other_voters(world, |word| word.departure == Departure::Staying) > 0;
         let breaks_quorum = has_survivor && !quorum::reached(remaining, world.policy.size);
         return (breaks_quorum && elapsed < REPLACEMENT_WITHIN).then_some(Delay::Replacement);
     }
@@ -132,24 +132,9 @@ pub fn delay(world: &World) -> Option<Delay> {
 /// Returns whether this node accepts writes that it could not flush, because it knows no snapshot for deltas to follow.
 #[must_use]
 pub fn lacks_snapshot(world: &World) -> bool {
-    world.policy.has_store && world.policy.records_changes && is_serving_voter(world) && changes::rest(world).is_none()
+    world.policy.has_store && world.policy.records_changes && is_serving_voter(world) && deltas::rest(world).is_none()
 }
 
 fn is_serving_voter(world: &World) -> bool {
     world.serves() && world.runs() == Some(Gate::Open) && world.status().is_some_and(|status| !status.learner)
-}
-
-fn voters(world: &World) -> impl Iterator<Item = &Recorded> {
-    // etcd's own list is the newer one, but only while etcd answers.
-    let recorded = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
-    let members = if world.serves() { world.recall.last_members() } else { recorded };
-    members.iter().filter(|member| !member.learner)
-}
-
-/// Counts the other voters that serve clients and satisfy `fit`.
-pub(crate) fn other_voters(world: &World, fit: impl Fn(&Word) -> bool) -> usize {
-    let is_healthy = |member: &&Recorded| {
-        world.words().any(|(node, word)| Some(node) == member.node && word.serves_clients() && fit(word))
-    };
-    voters(world).filter(is_healthy).count()
 }

@@ -1,8 +1,10 @@
-//! The lineage object: the one thing in the store that decides every epoch.
+//! The lineage object: the record in the backup store that decides which epoch is current.
 //!
-//! It is changed only by compare-and-swap, and each write has a fresh nonce and the next `seq`, so
-//! that no two writes are ever equal. Copies of it travel by gossip; the higher `seq` is the newer.
-//! When it may be changed is decided in [`crate::plan`]; here is what it says and how it is written.
+//! It changes only by compare-and-swap. Each write has a new nonce and the next `seq`, so no two writes are equal.
+//! Nodes also gossip copies, and the higher `seq` wins. This module defines the format; [`crate::plan`] decides when to
+//! write.
+
+pub use crate::source::Source;
 
 use crate::code::Code;
 use crate::ending::Ending;
@@ -90,19 +92,6 @@ pub struct Founder {
     pub name: String,
     /// Where the other members reach it.
     pub peer_url: String,
-}
-
-/// What all founders of an epoch restore.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Source {
-    /// Which archive, by digest.
-    pub archive: ArchiveId,
-    /// The epoch it was taken in, which is the folder it lies in.
-    pub epoch: Epoch,
-    /// The revision to restore: what it holds, or a later one, to which the changes lead that were recorded since.
-    pub revision: Revision,
-    /// How far the revision is raised above it (S9).
-    pub bump: u64,
 }
 
 /// The right to found an epoch, and all that its founders need to know.

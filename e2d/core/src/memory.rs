@@ -1,14 +1,13 @@
-//! What a node must not forget: three small files in `<data-dir>/e2d/`, on etcd's own file system.
+//! A node's persistent state: three JSON files in `<data-dir>/e2d/`, on etcd's file system.
 //!
-//! | file | holds | durable before |
+//! | file | contents | persisted before |
 //! |---|---|---|
-//! | `identity` | who this disk is | anything is told to anybody |
-//! | `state` | its part in its lineage | the act that it names |
-//! | `seen` | the newest lineage copy, and what others said of themselves | acting on it, or answering with it |
+//! | `identity` | the node ID | anything is published |
+//! | `state` | the node's role in its lineage | the action that it records |
+//! | `seen` | the latest lineage object and the peers' progress | acting on it or answering with it |
 //!
-//! Identity is the disk, never a name, an address or a clock: a new disk is a new [`NodeId`] and so a
-//! new raft identity (S11). Each file is JSON with its `format`; [`encode`] and [`decode`] are the
-//! only way in and out. Writing them durably is the shell's part.
+//! Identity belongs to the disk, not to a name or address: a new disk gets a new [`NodeId`] and a new raft identity
+//! (S11). [`encode`] and [`decode`] define the versioned format; the daemon does the IO.
 
 use crate::id::{ArchiveId, BootId, ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce};
 use crate::lineage::{Lineage, Recorded};

@@ -1,29 +1,31 @@
-//! The world as plain data: all that a node knows at one moment.
+//! The observed state of one node, as plain data.
 //!
-//! Nothing here decides. What was observed carries its moment; what was never observed is `None`,
-//! and no decision may take `None` for an answer.
+//! Observations are timestamped. `None` means not observed, and no decision may treat it as an answer.
 
+mod cloud;
 mod crashes;
 mod disk;
 mod etcd;
+mod interview;
 mod peer;
 mod policy;
 mod store;
 mod upkeep;
 
+pub(crate) use cloud::Unproved;
+pub use cloud::{Cloud, InstanceState};
 pub use crashes::Crashes;
 pub use disk::{DataDir, DiskData};
 pub(crate) use etcd::node_in;
 pub use etcd::{Accord, Etcd, ExitCause, Gate, Member, Process, Status};
+pub use interview::{Interview, Testimony};
 pub use peer::Peer;
 pub use policy::{Me, Policy};
 pub use store::{ArchiveSeen, ClosedArchive, DamagedArchive, DrillSeen, Others, StoreView, Trouble, Version};
 pub use upkeep::{Defragmented, Upkeep};
 
-use crate::action::Kind;
-use crate::cloud::Cloud;
 use crate::id::{LineageId, MemberId, NodeId, Nonce, Revision};
-use crate::interview::Interview;
+use crate::kind::Kind;
 use crate::lineage::Lineage;
 use crate::memory::{Identity, Recall, State};
 use crate::time::Moment;

@@ -1,7 +1,7 @@
-//! What an operator orders, judged by the same vetoes as what the plan does by itself.
+//! Validates operator requests with the same safety checks as automatic actions.
 //!
-//! An order is no exception from the promises: it is one more kind of evidence, and what it would
-//! endanger is refused with the reason (S4, S5, S21). A hold does not stop what a person orders.
+//! A request counts as evidence but waives no guarantee: an unsafe one is refused with a reason (S4, S5, S21). A hold
+//! does not block operator requests.
 
 use crate::action::Action;
 use crate::code::Code;
@@ -10,37 +10,37 @@ use crate::id::{ArchiveId, Epoch, MemberId, Nonce, Revision};
 use crate::lineage::{Lineage, LineageState, Recorded, Source};
 use crate::memory::Phase;
 use crate::observe::{DataDir, Gate, Member, Version, World};
-use crate::plan::{adopt, birth, defrag, nonces, record, recover, restore};
+use crate::query::{health, loss, member_list, membership, nonces, restore_point, store};
 use crate::reason::Reason;
 use crate::safety::{self, Death, Evidence};
-use crate::word::{Departure, Word};
+use crate::step::maintenance;
 use std::time::Duration;
 
-/// Why an order is not carried out. Nothing was changed.
+/// Why a request was refused. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refused {
-    /// Another node acts for the cluster.
+    /// This node is not the leader.
     #[error("{}", elsewhere(leader.as_ref()))]
     NotLeading {
-        /// The member that leads, and its name, if it is known here.
+        /// The leader's ID and name, if known.
         leader: Option<(MemberId, String)>,
     },
-    /// etcd does not list it.
+    /// The cluster has no such member.
     #[error("{0} is not a member of this cluster")]
     NoMember(MemberId),
-    /// Nobody could ever take over.
+    /// There is no other voter to transfer leadership to.
     #[error("cannot transfer leadership: this cluster has no other voter")]
     NoHeir,
-    /// There are other voters, and etcd hears none of them at this moment: asked again, it may.
+    /// No other voter is reachable; a retry may succeed.
     #[error("cannot transfer leadership: no other voter is reachable")]
     HeirsAway,
-    /// There is nowhere to put it.
+    /// No backup store is configured.
     #[error("no backup store is configured; set --snapshot-url on all nodes and restart them")]
     NoStore,
     /// The store does not show this cluster's epoch as the current one (S16).
     #[error("the current epoch in the backup store is not this cluster's; refusing to write to it")]
     NotCurrent,
-    /// What is ordered of a whole cluster rests on what the store holds now.
+    /// A cluster-wide request needs a fresh read of the store.
     #[error("the backup store is still being read; retry in a moment")]
     NotLooked,
     /// There is nothing to recover.
@@ -52,26 +52,26 @@ pub enum Refused {
                  members or run `e2d recover`"
     )]
     NoQuorum,
-    /// The epoch does not stand where this can be ordered.
+    /// The epoch's state does not allow the request.
     #[error("epoch {epoch} is {state}")]
     Stands {
-        /// Which.
+        /// The epoch.
         epoch: Epoch,
-        /// Where it stands.
+        /// Its state.
         state: LineageState,
     },
-    /// No such archive is known here.
+    /// This node knows no such snapshot.
     #[error("snapshot {0} is not in the backup store, or this node cannot open it; see `e2d snapshot list`")]
     NoArchive(ArchiveId),
-    /// Members that may yet come back with what others lack.
+    /// These unreachable members may return with newer data.
     #[error("members are unreachable but not confirmed lost: {}; if they are permanently lost, pass --lost \
                  MEMBER for each", .0.join(", "))]
     Missing(Vec<String>),
-    /// The same, where the store shows no object yet that would stop them.
+    /// Like `Missing`, but the store has no lineage object that could fence them.
     #[error("members are unreachable but not confirmed lost: {}; they do not use this backup store and cannot \
                  be fenced, so start an empty node at the address of each", .0.join(", "))]
     Unreached(Vec<String>),
-    /// What the plan would wait for as well.
+    /// A condition that would also block an automatic action.
     #[error("{0}")]
     Unsafe(Reason),
 }
@@ -105,7 +105,7 @@ fn elsewhere(leader: Option<&(MemberId, String)>) -> String {
     }
 }
 
-/// The members, if our etcd leads and serves clients.
+/// Returns the members if the local etcd is the leader and open to clients.
 fn lead(world: &World) -> Result<&[Member], Refused> {
     if world.runs() == Some(Gate::Gated) {
         return Err(Refused::Unsafe(Reason::Settling));
@@ -117,7 +117,7 @@ fn lead(world: &World) -> Result<&[Member], Refused> {
     Err(Refused::NotLeading { leader: leader(world) })
 }
 
-/// The member that leads, and its name, as far as our etcd knows.
+/// Returns the leader's ID and name according to the local etcd.
 #[must_use]
 pub fn leader(world: &World) -> Option<(MemberId, String)> {
     let id = world.status()?.leader?;
@@ -125,21 +125,21 @@ pub fn leader(world: &World) -> Option<(MemberId, String)> {
     Some((id, name.map(|member| member.name.clone()).unwrap_or_default()))
 }
 
-/// Whether a member may be removed because an operator, called `by`, says that it is gone.
+/// Checks whether a member may be removed at the request of the operator `by`.
 pub fn remove(world: &World, member: MemberId, by: &str) -> Result<Evidence<Death>, Refused> {
     let members = lead(world)?;
-    let told = members.iter().find(|listed| listed.id == member).ok_or(Refused::NoMember(member))?;
-    safety::prove_told(world, members, told, by).map_err(Refused::Unsafe)
+    let listed = members.iter().find(|listed| listed.id == member).ok_or(Refused::NoMember(member))?;
+    safety::prove_told(world, members, listed, by).map_err(Refused::Unsafe)
 }
 
-/// Defragments a member, if the others can do without it meanwhile.
+/// Plans a member's defragmentation if quorum survives it.
 pub fn defragment(world: &World, member: MemberId) -> Result<Action, Refused> {
     let members = lead(world)?;
     let listed = members.iter().find(|listed| listed.id == member).ok_or(Refused::NoMember(member))?;
-    defrag::defragment(world, members, listed, true).map_err(Refused::Unsafe)
+    maintenance::defragment(world, members, listed, true).map_err(Refused::Unsafe)
 }
 
-/// Whether a full archive may be taken through our etcd now.
+/// Checks whether this node may take a snapshot now.
 pub fn archive(world: &World) -> Result<(), Refused> {
     if !world.policy.has_store {
         return Err(Refused::NoStore);
@@ -152,39 +152,40 @@ pub fn archive(world: &World) -> Result<(), Refused> {
     if stored.is_some() && stored == ours { Ok(()) } else { Err(Refused::NotCurrent) }
 }
 
-/// What a person can order to become of a whole cluster.
+/// A cluster-wide operator request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Will {
-    /// It stops everywhere, and everything is kept in the store.
+    /// Stop all members and take a final snapshot.
     Pause,
-    /// What is paused, or is being paused, goes on.
+    /// Resume a paused or pausing cluster.
     Resume,
-    /// What has lost its majority goes on from the newest that is left.
+    /// Recover from quorum loss using the latest surviving data.
     Recover,
-    /// It goes back to an archive.
+    /// Restore a snapshot.
     Restore {
-        /// Which.
+        /// The snapshot.
         archive: ArchiveId,
-        /// A later revision, to which the record leads from there; `None`: as far as it leads.
+        /// The revision to replay deltas to; `None` replays all.
         revision: Option<Revision>,
     },
 }
 
-/// How old a look at the store may be that an order rests on: what it names may have been deleted since.
-const LOOKED: Duration = Duration::from_secs(5);
+/// The maximum age of the store read behind a request. Snapshots in an older one may have been deleted.
+const MAX_READ_AGE: Duration = Duration::from_secs(5);
 
-/// Writes an order about the whole cluster into the lineage object; all nodes carry it out. `lost` are members that are gone for good by the word of
-/// whoever orders it, called `by`.
+/// Plans the lineage write that makes all nodes carry out a request. `lost` are the members that the operator `by`
+/// declares permanently lost.
 pub fn end(world: &World, will: Will, lost: &[MemberId], by: &str) -> Result<Action, Refused> {
     if !world.policy.has_store {
         return Err(Refused::NoStore);
     }
-    let (stored, version) = standing(world, will)?;
-    let place = world.state.place.filter(|place| world.state.phase != Phase::Empty && !adopt::is_unrecorded(place));
+    let (stored, version) = current_lineage(world, will)?;
+    let place =
+        world.state.place.filter(|place| world.state.phase != Phase::Empty && !membership::is_unrecorded(place));
     if place.is_some_and(|place| place.lineage != stored.lineage) {
         return Err(Refused::NotCurrent);
     }
-    let is_old = world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > LOOKED);
+    let is_old = world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > MAX_READ_AGE);
     if is_old || world.lineage().is_some_and(|known| known.is_newer_than(stored)) {
         return Err(Refused::NotLooked);
     }
@@ -205,9 +206,9 @@ pub fn end(world: &World, will: Will, lost: &[MemberId], by: &str) -> Result<Act
     if state == LineageState::Live && !serves {
         let is_missing = |member: &&Recorded| {
             let gone = || safety::prove_gone(world, member.node, &member.peer_url, Some(*member)).is_some();
-            // Who is only said to be lost stops as soon as it reads the object.
-            let by_word = version.is_some() && lost.contains(&member.member);
-            !by_word && !recover::survives(world, stored, member) && !gone()
+            // A member declared lost stops as soon as it reads the lineage object.
+            let is_declared = version.is_some() && lost.contains(&member.member);
+            !is_declared && !loss::survives(world, stored, member) && !gone()
         };
         let missing = stored.members.iter().filter(is_missing);
         let missing: Vec<String> = missing.map(|member| format!("{} at {}", member.member, member.peer_url)).collect();
@@ -225,25 +226,25 @@ pub fn end(world: &World, will: Will, lost: &[MemberId], by: &str) -> Result<Act
     let (nonce, _) = nonces(world);
     let lineage = Lineage {
         state: if state == LineageState::Live { LineageState::Pausing } else { state },
-        members: listed.map_or_else(|| stored.members.clone(), |members| record::of(world, members)),
+        members: listed.map_or_else(|| stored.members.clone(), |members| member_list::of(world, members)),
         ending: Some(Ending { next, lost, by: by.chars().take(MAX_BY).collect(), automatic: false }),
         ..stored.next(Nonce(nonce))
     };
     Ok(Action::WriteLineage { replaces: version.cloned(), lineage: Box::new(lineage) })
 }
 
-/// The object that an order changes, and the version that it replaces.
-fn standing(world: &World, will: Will) -> Result<(&Lineage, Option<&Version>), Refused> {
+/// Returns the lineage object that a request modifies, and the version to replace.
+fn current_lineage(world: &World, will: Will) -> Result<(&Lineage, Option<&Version>), Refused> {
     let stored = world.stored().map(|(stored, version)| (stored, Some(version)));
-    match to_put_back(world, will) {
+    match lineage_to_rewrite(world, will) {
         Some(known) => Ok((known, stored.and_then(|(_, version)| version))),
-        None => stored.ok_or_else(|| Refused::Unsafe(birth::store_reason(world))),
+        None => stored.ok_or_else(|| Refused::Unsafe(store::wait_reason(world))),
     }
 }
 
-/// What this node knows of an epoch whose object vanished from the store, came back older, or never was there, since the nodes had no store: where it is
-/// paused, or has no quorum, nobody writes it again but by order.
-fn to_put_back(world: &World, will: Will) -> Option<&Lineage> {
+/// Returns the local copy of a lineage object that is missing or outdated in the store. While the cluster is paused or
+/// has no quorum, only an operator request rewrites it.
+fn lineage_to_rewrite(world: &World, will: Will) -> Option<&Lineage> {
     let known = world.lineage().filter(|known| match will {
         Will::Resume => matches!(known.state, LineageState::Pausing | LineageState::Paused),
         Will::Recover => known.state == LineageState::Live,
@@ -254,19 +255,19 @@ fn to_put_back(world: &World, will: Will) -> Option<&Lineage> {
         Some((stored, _)) => known.is_newer_than(stored),
         None => view.foreign_archive(known.lineage).is_none(),
     };
-    // The cluster went on without this node, in that epoch or in a later one.
+    // The cluster may have continued without this node.
     let kept = known.pinned.map_or((known.epoch, Revision(i64::MAX)), |pinned| (pinned.epoch, pinned.revision));
     let ours = view.archives.iter().filter(|archive| archive.lineage == known.lineage && !archive.sealed);
     let closed = view.closed.iter().map(|archive| (archive.epoch, archive.revision));
     let is_outlived = ours.map(|archive| (archive.epoch, archive.revision)).chain(closed).any(|stored| stored > kept);
-    // A pause that this node never heard of kept more than its disk has.
+    // A pause that this node missed may have saved newer data.
     let log = match &world.data {
         Some(DataDir::Member(data)) => (known.epoch, data.last_term, data.index),
         _ => (known.epoch, 0, 0),
     };
     let mut sealed = view.archives.iter().filter(|archive| archive.lineage == known.lineage && archive.sealed);
     let was_paused = will == Will::Recover && sealed.any(|archive| (archive.epoch, archive.term, archive.index) > log);
-    // Where the look is merely older than the object, the store refuses the write.
+    // If the read is merely stale, the conditional write fails.
     (is_lost && !is_outlived && !was_paused).then_some(known)
 }
 
@@ -274,29 +275,23 @@ fn source(world: &World, stored: &Lineage, archive: ArchiveId, revision: Option<
     let archives = world.store_view().into_iter().flat_map(|view| &view.archives);
     let found = archives.filter(|seen| seen.lineage == stored.lineage).find(|seen| seen.id == archive);
     let found = found.ok_or(Refused::NoArchive(archive))?;
-    // Whoever names one has followed the record to it.
+    // The caller has checked that deltas reach an explicit revision.
     let revision = revision.unwrap_or(found.reaches).max(found.revision);
-    Ok(Source { archive, epoch: found.epoch, revision, bump: restore::bump(world, stored, found.epoch, revision) })
+    Ok(Source {
+        archive,
+        epoch: found.epoch,
+        revision,
+        bump: restore_point::bump(world, stored, found.epoch, revision),
+    })
 }
 
-/// The voter that is best fit to lead after ours: of those that are there the one that has come furthest.
+/// Chooses the voter to transfer leadership to: the reachable one with the highest raft index.
 pub fn heir(world: &World) -> Result<MemberId, Refused> {
-    let me = world.state.place.map(|place| place.member);
-    let other = |member: &&Member| Some(member.id) != me && !member.learner;
-    let told = |member: &Member| world.peers.get(&member.node()?)?.word.as_ref();
-    let come = |member| told(member).and_then(|told| told.progress).map(|progress| (progress.serves, progress.index));
-    // A gated server is stopped in order as well.
+    // A member that is closed to clients also stops gracefully.
     let Some(members) = world.members().filter(|_| world.leads()) else {
         return Err(Refused::NotLeading { leader: leader(world) });
     };
-    // While nobody is served, all that are gated stop at once to open, and who has opened may still load.
-    let is_gated = world.runs() == Some(Gate::Gated);
-    let stays = |member: &&Member| {
-        let is_stopping = told(member).is_some_and(|word| word.departure == Departure::Stopping);
-        !is_stopping && (!is_gated || told(member).is_some_and(Word::serves_clients))
-    };
-    let fit = members.iter().filter(other).filter(stays).filter(|member| safety::is_present(world, member));
-    let none = if members.iter().any(|member| other(&member)) { Refused::HeirsAway } else { Refused::NoHeir };
-    let is_staying = |member| told(member).is_none_or(|word| word.departure == Departure::Staying);
-    fit.max_by_key(|member| (is_staying(member), come(member), member.id)).map(|member| member.id).ok_or(none)
+    let me = world.state.place.map(|place| place.member);
+    let has_others = members.iter().any(|member| Some(member.id) != me && !member.learner);
+    health::transfer_target(world, members).ok_or(if has_others { Refused::HeirsAway } else { Refused::NoHeir })
 }

@@ -1,17 +1,14 @@
-//! From what a node knows to what it does next, and why.
+//! Plans a node's next actions from its observed state.
 //!
-//! [`plan`] asks its decisions in a fixed order, on tracks that do not wait for each other: what this
-//! *node* does with its own disk and etcd (the rows of the protocol, first match), what it does about the
-//! *members* while its etcd leads, what it does for the *backup*, and the *drill* that shows that a backup
-//! can be restored. Each decision is one file with one function, `consider(&World) -> Verdict`. The first
-//! that speaks on a track is the track's verdict.
+//! [`plan`] evaluates four independent tracks: the local node, membership, backups and the restore drill. Each track is
+//! an ordered list of decisions, and the first that is not idle wins. A decision is one file with `consider(&World) ->
+//! Verdict`. Decisions never call each other; shared code is in the `query` and `step` modules.
 //!
-//! Nothing is remembered between two calls: whoever asks twice with the same world gets the same plan.
+//! Planning is stateless: the same world always gives the same plan.
 
 pub mod adopt;
 pub mod archive;
 pub mod birth;
-pub mod changes;
 pub mod claim;
 pub mod clone;
 pub mod defrag;
@@ -20,54 +17,42 @@ pub mod disk;
 pub mod drill;
 pub mod ending;
 pub mod evict;
-mod fallback;
 pub mod fence;
 pub mod follow;
 pub mod found;
-pub mod import;
 pub mod join;
 pub mod learn;
 pub mod learner;
 pub mod prune;
 pub mod record;
 pub mod recover;
-pub mod republish;
 pub mod restart;
 pub mod restore;
-pub mod resync;
-pub mod say;
 pub mod shared;
 pub mod space;
 pub mod stop;
 pub mod vows;
-mod zones;
+
+pub use crate::query::{deltas as changes, import, node_state as say};
+pub use crate::step::{republish, resync};
+pub use crate::verdict::Verdict;
 
 use crate::action::{Action, Kind};
 use crate::memory::Phase;
 use crate::observe::{Gate, World};
+use crate::query::deltas::Recording;
+use crate::query::{deltas, node_state};
 use crate::reason::Reason;
 use crate::report::{Line, Report};
 use crate::word::Word;
-use changes::Recording;
 use std::time::Duration;
 
-/// What a decision says.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Verdict {
-    /// It is not about this.
-    Idle,
-    /// It is about this, and nothing may be done yet.
-    Wait(Reason),
-    /// Do this.
-    Act(Action),
-}
-
-/// One decision: its name in reports, and the function.
+/// A decision's name in reports, and its function.
 type Decision = (&'static str, fn(&World) -> Verdict);
 
-/// What to do with this node's own disk and etcd, in order.
+/// Decisions about the local disk and etcd, by priority.
 const NODE: &[Decision] = &[
-    // A disk that takes nothing more must not keep etcd from being stopped in order.
+    // First, so that a full disk cannot prevent a graceful stop.
     ("stop", stop::consider),
     ("disk", disk::consider),
     ("learn", learn::consider),
@@ -88,7 +73,7 @@ const NODE: &[Decision] = &[
     ("birth", birth::consider),
 ];
 
-/// Who the members are, while our etcd leads, in order.
+/// The leader's decisions about membership, by priority.
 const MEMBERS: &[Decision] = &[
     ("record", record::consider),
     ("differ", differ::consider),
@@ -98,16 +83,16 @@ const MEMBERS: &[Decision] = &[
     ("defrag", defrag::consider),
 ];
 
-/// Backups, which wait for no member, least of all while one is missing; and no member for them, however long one takes.
+/// Backups neither wait for membership changes nor delay them.
 const BACKUP: &[Decision] = &[("archive", archive::consider)];
 
-/// What is done about backups while no archive is taken, also where none can be: what is deleted may be what it lacks room for.
-const SHELF: &[Decision] = &[("prune", prune::consider)];
+/// Runs whenever no snapshot is being taken. Pruning may free the space that a failing snapshot needs.
+const PRUNE: &[Decision] = &[("prune", prune::consider)];
 
-/// What may take as long as a restore does, and must hold up none of the others.
+/// A drill takes as long as a restore, so it has its own track.
 const DRILL: &[Decision] = &[("drill", drill::consider)];
 
-/// What acts wait for one another: each track has at most one under way.
+/// A sequence of actions, of which at most one runs at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Track {
     /// This node's own disk and etcd.
@@ -120,32 +105,32 @@ pub enum Track {
     Drill,
 }
 
-/// All of them, in the order of their numbers.
+/// All tracks, in discriminant order.
 pub const TRACKS: [Track; 4] = [Track::Node, Track::Members, Track::Backup, Track::Drill];
 
-/// What to do next, and what to tell.
+/// The next actions and the state to publish.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// The next act on this node's own disk and etcd.
+    /// The next action on the local disk and etcd.
     pub node: Option<Action>,
-    /// The next act on the cluster's list of members.
+    /// The next membership or maintenance action.
     pub members: Option<Action>,
-    /// The next act on the backup.
+    /// The next backup action.
     pub backup: Option<Action>,
-    /// The backup that is to be restored for practice.
+    /// The next restore drill.
     pub drill: Option<Action>,
-    /// Whose changes to record, all the time.
+    /// The deltas to write continuously.
     pub recording: Option<Recording>,
-    /// What to tell the others about this node.
+    /// The node state to publish.
     pub word: Word,
-    /// How soon the store should be looked at again.
+    /// The poll interval of the backup store.
     pub look_every: Duration,
-    /// What was chosen, what is waited for, and why.
+    /// The verdicts behind this plan.
     pub report: Report,
 }
 
 impl Plan {
-    /// The acts and their tracks.
+    /// Returns the actions with their tracks.
     pub fn acts(&self) -> impl Iterator<Item = (Track, &Action)> {
         let acts = [&self.node, &self.members, &self.backup, &self.drill];
         TRACKS.into_iter().zip(acts).filter_map(|(track, act)| Some((track, act.as_ref()?)))
@@ -157,16 +142,25 @@ impl Plan {
 pub fn plan(world: &World) -> Plan {
     let mut lines = Vec::new();
     let node = track(world, NODE, &mut lines);
-    // Who has something to settle about itself first, or is not a member by its own disk, changes nothing for others.
+    // Only a member with no local work pending acts on the cluster.
     let settled = lines.is_empty() && world.state.phase == Phase::Member;
     let acts = settled && world.runs() == Some(Gate::Open);
     let mut for_all = |decisions| if acts { track(world, decisions, &mut lines) } else { None };
     let members = for_all(MEMBERS);
-    let backup = for_all(BACKUP).or_else(|| for_all(SHELF));
+    let backup = for_all(BACKUP).or_else(|| for_all(PRUNE));
     let drill = for_all(DRILL);
-    let recording = if acts { changes::recording(world) } else { None };
+    let recording = if acts { deltas::recording(world) } else { None };
     let report = Report { lines };
-    Plan { node, members, backup, drill, recording, word: say::word(world), look_every: say::look_every(world), report }
+    Plan {
+        node,
+        members,
+        backup,
+        drill,
+        recording,
+        word: node_state::word(world),
+        look_every: node_state::look_every(world),
+        report,
+    }
 }
 
 fn track(world: &World, decisions: &[Decision], lines: &mut Vec<Line>) -> Option<Action> {
@@ -190,11 +184,11 @@ fn track(world: &World, decisions: &[Decision], lines: &mut Vec<Line>) -> Option
     None
 }
 
-/// Holds an act back while an operator says so, or while its last failure is too fresh.
+/// Turns an action into a wait during a hold or retry backoff.
 fn gate(world: &World, action: Action) -> Verdict {
     if let Some(hold) = &world.hold
         && action.is_held()
-        && !is_ordered(world)
+        && !is_operator_request(world)
     {
         return Verdict::Wait(Reason::Held(hold.reason.clone()));
     }
@@ -211,13 +205,13 @@ fn gate(world: &World, action: Action) -> Verdict {
     Verdict::Act(action)
 }
 
-/// Whether this carries out what a person has ordered of the whole cluster, which no hold stops half way.
-fn is_ordered(world: &World) -> bool {
+/// Returns whether a cluster-wide operator request is in progress. A hold does not interrupt one.
+fn is_operator_request(world: &World) -> bool {
     let ending = world.lineage().and_then(|lineage| lineage.ending.as_ref());
     ending.is_some_and(|ending| !ending.automatic)
 }
 
-/// How long to wait after the n-th failure in a row: doubling, from a first pause up to a limit.
+/// Returns the capped exponential backoff after `count` consecutive failures.
 #[must_use]
 pub fn backoff(kind: Kind, count: u32) -> Duration {
     let (first, limit) = match kind {
@@ -230,21 +224,6 @@ pub fn backoff(kind: Kind, count: u32) -> Duration {
     };
     let doubled = 1u64.checked_shl(count.saturating_sub(1).min(20)).unwrap_or(u64::MAX);
     Duration::from_millis(u64::saturating_mul(first, doubled).min(limit))
-}
-
-/// Two numbers from the world's fresh entropy: the nonce of a write, and a second one for its claim
-/// or for a new identity.
-pub(crate) fn nonces(world: &World) -> (u128, u128) {
-    let half = |range: std::ops::Range<usize>| {
-        world.entropy[range].iter().fold(0u128, |number, &byte| number << 8 | u128::from(byte))
-    };
-    (half(0..16), half(16..32))
-}
-
-/// The rank of `me` among `of` in ascending order, as a pause: who is first acts at once, the next
-/// only if nothing happened meanwhile. Serves liveness alone.
-pub(crate) fn turn(position: usize) -> Duration {
-    Duration::from_millis(500) * u32::try_from(position).unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]

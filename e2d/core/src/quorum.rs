@@ -1,4 +1,4 @@
-//! The only place where a majority is computed.
+//! Quorum arithmetic. Majorities are computed only here.
 
 /// The smallest number that is more than half of `voters`. Zero voters have no majority: the result
 /// is 1, which nothing reaches.

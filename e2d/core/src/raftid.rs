@@ -1,10 +1,9 @@
-//! etcd's own ids, computed before etcd runs.
+//! Computes etcd's member and cluster IDs before etcd starts.
 //!
-//! A member that founds a cluster gets its raft id from its peer URLs and the cluster token, and a
-//! cluster gets its id from its founders' ids (etcd: `server/etcdserver/api/membership/member.go`
-//! and `cluster.go`, the same from 3.4 to 3.7). Because our token holds lineage, epoch and nonce,
-//! equal addresses in two epochs never share an id. A member that is added later is named by etcd
-//! itself, with a time in the hash, so its id is only ever read from etcd.
+//! An initial member's ID derives from its peer URLs and the cluster token, and the cluster ID from those member IDs
+//! (etcd: `server/etcdserver/api/membership/member.go` and `cluster.go`, unchanged from 3.4 to 3.7). The token includes
+//! lineage, epoch and nonce, so an address never has the same ID in two epochs. IDs of members added later include a
+//! timestamp and are always read from etcd.
 
 use crate::id::{ClusterId, Epoch, LineageId, MemberId, Nonce};
 use aws_lc_rs::digest;

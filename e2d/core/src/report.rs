@@ -1,21 +1,21 @@
-//! What was chosen, what is waited for, and why: what `e2d plan` and `e2d status` print (S21).
+//! The verdicts behind a plan, as `e2d plan` and `e2d status` print them (S21).
 
-use crate::plan::Verdict;
+use crate::verdict::Verdict;
 use std::fmt;
 
-/// What one decision said.
+/// One decision's verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// The decision's name, which is its file's.
+    /// The decision's name, which is also its module's.
     pub decision: &'static str,
-    /// What it said.
+    /// Its verdict.
     pub verdict: Verdict,
 }
 
-/// The decisions that spoke, in order.
+/// The verdicts that were not idle.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
-    /// One line a track that spoke.
+    /// The verdicts in track order.
     pub lines: Vec<Line>,
 }
 

@@ -1,9 +1,9 @@
-//! Which backups may go (S14).
+//! Decides which backups have expired (S14).
 //!
-//! All are kept for a while, then one an hour, one a day, one a week: [`Rules`]. Ages are told by clocks, and a clock may be wrong by a year; so
-//! whatever a restore could need is kept at any age, and it is found by epochs and revisions alone: the newest archives that were verified, what was recorded since,
-//! what this epoch was restored from, and what a paused cluster will resume from. Of archives that are newer than all that were verified the newest two are kept:
-//! where none can be read back, one an interval would fill any store. Until an epoch has a verified one of its own, nothing else goes.
+//! [`Rules`] thin backups out by age. Clocks can be wrong, so everything that a restore could need is selected by epoch
+//! and revision and kept at any age: the latest verified snapshots, their deltas, the snapshot this epoch was restored
+//! from, and a paused cluster's final snapshot. Only the latest two unverified snapshots are kept, so failing
+//! verification cannot fill the store. Nothing else expires until the epoch has a verified snapshot.
 
 use crate::ending::Next;
 use crate::id::{ArchiveId, Epoch, Revision};

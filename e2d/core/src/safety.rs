@@ -1,10 +1,8 @@
-//! The vetoes, and the only maker of [`Evidence`].
+//! Safety checks for destructive actions, and the only constructor of [`Evidence`].
 //!
-//! Removing a member and setting data aside take a value that can be made nowhere else, from
-//! observations that are fresh and under quorum (S4, S5, S6, S12). Silence is evidence only when
-//! both gossip and etcd are silent, for long enough, counted from when this node itself began to
-//! listen. A proof that needs no waiting is a node's own word that it gave an identity up, or its
-//! successor on the same address.
+//! Removing a member or quarantining data requires evidence from fresh observations under quorum (S4, S5, S6, S12). A
+//! timeout counts only if both gossip and raft have been silent, measured from when this node began listening. No
+//! timeout is needed when a node has retired its ID or another node has taken over its address.
 
 mod gone;
 

@@ -1,4 +1,4 @@
-//! Time as a value.
+//! Monotonic time as a plain value.
 
 use serde::{Deserialize, Serialize};
 use std::fmt;

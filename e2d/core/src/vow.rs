@@ -1,10 +1,9 @@
-//! Birth without a store: vows.
+//! Bootstrap votes, for clusters without a backup store.
 //!
-//! A proposal is a round and exactly N disks, made by the lowest of them. An empty disk vows to it
-//! durably, only in rising rounds, never after it has started, and only to sets that hold a majority
-//! of each set it vowed to before. It starts when it has seen the vow of every disk in the set. So
-//! among fewer than 2 N disks no two sets can both start with a majority (ADR 0004;
-//! the weakened rules fail in the property test below).
+//! A proposal is a round number and exactly N nodes, made by the lowest of them. An empty node votes durably, in
+//! increasing rounds, never after starting etcd, and only for sets that include a majority of each set it voted for
+//! before. It starts once every node in the set has voted. With fewer than 2N nodes, two sets therefore cannot both
+//! reach quorum (ADR 0004). The tests show that weaker rules fail.
 
 use crate::id::{Digest, LineageId, NodeId, Nonce};
 use crate::quorum::majority;

@@ -1,8 +1,7 @@
-//! What a node tells the others about itself.
+//! The node state that each node publishes through gossip.
 //!
-//! One versioned record under the node's own counter, so that late news never overrides fresh news.
-//! Its phase, place, seal and former ids are *facts*: the node made them durable before it told
-//! them. All else in it is a hint. What one node says about another is never believed.
+//! It is versioned by the node's own counter, so a delayed update never overrides a newer one. Phase, place, seal and
+//! former IDs are persisted before they are published; the other fields are hints. A node is trusted only about itself.
 
 use crate::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::lineage::{LaunchInfo, LineageState};

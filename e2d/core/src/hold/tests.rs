@@ -1,4 +1,4 @@
-//! Orders that are heard in any order, and what is left of their time.
+//! Tests of hold precedence, expiry and encoding.
 
 use super::*;
 use proptest::prelude::*;

@@ -1,4 +1,4 @@
-//! What each event makes a node know, and what it makes it forget.
+//! Tests of how observations update and invalidate the world.
 
 use super::*;
 use crate::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, Nonce};

@@ -1,4 +1,4 @@
-//! The data directory as it is found, without starting etcd on it.
+//! The contents of the data directory, inspected without starting etcd.
 
 use crate::id::{ClusterId, MemberId};
 

@@ -1,4 +1,4 @@
-//! Our own etcd: its process, its answers, and whom it hears.
+//! The observed state of the local etcd: process, status, members and peer traffic.
 
 use super::Seen;
 use crate::id::{MemberId, NodeId, Revision};

@@ -1,4 +1,4 @@
-//! Another node as gossip shows it.
+//! A peer as seen through gossip.
 
 use crate::id::BootId;
 use crate::time::Moment;

@@ -1,4 +1,4 @@
-//! What does not change while a process runs: what the operator set, and what this node is called.
+//! Configuration and node identity, which are fixed while the process runs.
 
 use crate::id::{BootId, LineageId};
 use crate::lineage::LaunchInfo;

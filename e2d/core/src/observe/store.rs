@@ -1,4 +1,4 @@
-//! One look at the store: what it showed, or why it showed nothing.
+//! The result of reading the backup store.
 
 use crate::code::Code;
 use crate::id::{ArchiveId, Epoch, LineageId, NodeId, Revision};

@@ -1,4 +1,4 @@
-//! What this process has done for the members' databases, and what it has to keep in mind meanwhile.
+//! The compactions, defragmentations and alarm changes that this process has made.
 
 use super::Seen;
 use crate::id::{MemberId, Revision};

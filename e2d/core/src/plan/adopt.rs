@@ -1,28 +1,24 @@
-//! etcd data that no e2d has run on: the old program's, or plain etcd's.
+//! Adopts existing data from Go e2d or plain etcd.
 //!
-//! It is started as it is. Its cluster gets a lineage object, live at once, when it has a quorum. Without a store the
-//! lineage lives in the nodes' copies alone, as one that was born by vows does.
+//! etcd starts on the data unchanged. Once the cluster has quorum it gets a live lineage object. Without a store, the
+//! lineage exists only in the nodes' copies.
 
-use super::{Verdict, nonces};
+pub use crate::query::membership::is_unrecorded;
+
 use crate::action::Action;
 use crate::id::{ClusterId, Digest, Epoch, LineageId, Nonce};
 use crate::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState};
 use crate::memory::{Phase, Place, Recall, State};
 use crate::observe::{DataDir, Member, World};
-use crate::plan::record;
+use crate::query::{member_list, membership, nonces};
 use crate::reason::Reason;
+use crate::verdict::Verdict;
 
-/// Whether a place belongs to a cluster that has no lineage yet.
-#[must_use]
-pub fn is_unrecorded(place: &Place) -> bool {
-    place.lineage == LineageId(0)
-}
-
-/// Considers data without a record, and a running cluster without a lineage.
+/// Considers unmanaged data, and a running cluster without a lineage.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(place) = world.state.place else { return take(world) };
-    if !is_unrecorded(&place) {
+    if !membership::is_unrecorded(&place) {
         return Verdict::Idle;
     }
     if let Some(lineage) = world.lineage() {
@@ -30,8 +26,7 @@ pub fn consider(world: &World) -> Verdict {
     }
     let (true, Some(members)) = (world.leads(), world.members()) else { return Verdict::Idle };
     if !world.policy.has_store {
-        // Nobody could write it a second time: whoever names this cluster gives it the same name, and only when each
-        // member says by its own name which disk is meant.
+        // Every leader derives the same lineage ID, once all member names include a node ID.
         if members.iter().any(|member| member.node().is_none()) {
             return Verdict::Idle;
         }
@@ -49,7 +44,7 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::WriteLineage { replaces: None, lineage: Box::new(lineage) })
 }
 
-/// The lineage that a running cluster gets.
+/// Builds the lineage object of a running cluster.
 fn live(world: &World, place: &Place, members: &[Member], lineage: LineageId, nonces: (Nonce, Nonce)) -> Lineage {
     let (nonce, claim) = nonces;
     Lineage {
@@ -68,21 +63,21 @@ fn live(world: &World, place: &Place, members: &[Member], lineage: LineageId, no
             evidence: vec!["adopted a running etcd cluster".to_owned()],
             adopted: Some(place.cluster),
         },
-        members: record::of(world, members),
+        members: member_list::of(world, members),
         ending: None,
         pinned: None,
         history: vec![],
     }
 }
 
-/// The name of a cluster that has no store to be named in: it follows from etcd's own.
+/// Derives the lineage ID and claim nonce from etcd's cluster ID.
 fn own_name(cluster: ClusterId) -> (LineageId, Nonce) {
     let digest = Digest::of(&[b"e2d adopt 1".as_slice(), &cluster.0.to_be_bytes()].concat()).0;
     let half = |range: std::ops::Range<usize>| digest[range].iter().fold(0u128, |n, &b| n << 8 | u128::from(b));
     (LineageId(half(0..16)), Nonce(half(16..32)))
 }
 
-/// Takes over data that has no record: this disk is a member, of a cluster that is not named yet.
+/// Records this node as a member of a cluster that has no lineage yet.
 fn take(world: &World) -> Verdict {
     let Some(DataDir::Member(data)) = &world.data else { return unreadable(world) };
     if world.state.phase != Phase::Empty {
@@ -113,7 +108,7 @@ fn unreadable(world: &World) -> Verdict {
     }
 }
 
-/// The cluster has got its name.
+/// Records the cluster's new lineage in the local state.
 fn name(world: &World, place: &Place, lineage: &Lineage) -> Verdict {
     if lineage.cluster_id() != place.cluster {
         return Verdict::Wait(Reason::OtherClusterKnown { disk: place.cluster, known: lineage.cluster_id() });

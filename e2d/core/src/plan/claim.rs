@@ -1,26 +1,21 @@
-//! A claim that gets nowhere is replaced (lineage object, `forming` → `forming` of the next epoch).
+//! Retries a stalled bootstrap or restore by claiming the next epoch.
 //!
-//! Nobody can have been served under it, so no proof about its founders is needed: only that those
-//! who found the next one are free, and that none who is visible went on to be a member.
+//! A forming epoch has served no client, so its initial members need not be proved lost. The new ones must be free, and
+//! no reachable node may have become a member.
 
-use super::birth::choose;
-use super::ending::founders_needed;
-use super::{Verdict, fallback, nonces, turn};
 use crate::action::{Action, Kind};
 use crate::ending::Next;
 use crate::id::Nonce;
 use crate::lineage::{Claim, ClaimKind, Lineage, LineageState};
 use crate::observe::{DataDir, Process, World};
+use crate::query::{candidates, health, node_state, nonces, restore_point, store};
 use crate::reason::Reason;
+use crate::step::stagger;
 use crate::time::Moment;
+use crate::verdict::Verdict;
 use crate::word::{EtcdWord, Word};
-use std::time::Duration;
 
-/// How long a founder may take over one step that takes as long as there is data, and shows nothing meanwhile: to check,
-/// raise and sync a restored database, to load it, to sum it up.
-pub(super) const LONG: Duration = Duration::from_mins(5);
-
-/// When a founder last got on, this node included.
+/// Returns when any initial member last made progress.
 fn progress(world: &World, lineage: &Lineage) -> Moment {
     let others = world.peers.iter().filter(|(node, _)| lineage.founder(**node).is_some());
     let others = others.map(|(_, peer)| peer.steady_since).max().unwrap_or(world.lineage_since);
@@ -31,9 +26,9 @@ fn progress(world: &World, lineage: &Lineage) -> Moment {
     others.max(world.lineage_since).max(world.progressed_at.max(started).unwrap_or_default())
 }
 
-/// Whether a founder that is here is within such a step.
+/// Returns whether an initial member is restoring, loading or hashing its data.
 fn is_long(world: &World, lineage: &Lineage) -> bool {
-    let own = super::say::word(world);
+    let own = node_state::word(world);
     let me = world.node().map(|node| (node, &own));
     let is_loading = |word: &Word| word.progress.is_none_or(|progress| progress.serves && word.hash.is_none());
     let is_at_it = |word: &Word| word.restored_bytes.is_some() || (word.etcd == EtcdWord::Gated && is_loading(word));
@@ -44,17 +39,17 @@ fn is_long(world: &World, lineage: &Lineage) -> bool {
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage() else { return Verdict::Idle };
-    if lineage.state != LineageState::Forming || !crate::plan::restore::is_free(world) {
+    if lineage.state != LineageState::Forming || !candidates::is_free(world) {
         return Verdict::Idle;
     }
     let idle = world.now.since(progress(world, lineage));
     let failing = world.words().find(|(_, word)| word.failed == Some(lineage.claim.nonce)).map(|(node, _)| node);
-    // Somebody has named another archive since.
+    // An operator may have requested a different snapshot.
     let ordered = lineage.ending.as_ref().and_then(|ending| match ending.next {
         Next::Restore(source) if lineage.claim.source != Some(source) => Some(source),
         _ => None,
     });
-    let source = ordered.or(lineage.claim.source).map(|source| fallback::sound(world, lineage, source));
+    let source = ordered.or(lineage.claim.source).map(|source| restore_point::undamaged(world, lineage, source));
     let source = match source.transpose() {
         // Data that was restored before the damage is still good.
         _ if ordered.is_none() && matches!(world.data, Some(DataDir::Member(_))) => lineage.claim.source,
@@ -63,7 +58,7 @@ pub fn consider(world: &World) -> Verdict {
     };
     let has_new_source = source != lineage.claim.source;
     let failed = failing.is_some() || has_new_source;
-    let patience = if is_long(world, lineage) { LONG } else { world.policy.claim_patience };
+    let patience = if is_long(world, lineage) { health::SLOW_STEP_TIMEOUT } else { world.policy.claim_patience };
     let founds = world.node().is_some_and(|me| lineage.founder(me).is_some());
     if idle < patience && !failed {
         return if founds {
@@ -80,10 +75,11 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(Reason::WordsMissing(unheard));
     }
     let birth = lineage.claim.kind == ClaimKind::Birth;
-    let needed = if birth { world.policy.size } else { founders_needed(world, lineage) };
-    // Who cannot found this one is left out of the next, and joins later, if there are enough others.
-    let able = choose(world, |word| word.is_free() && word.failed != Some(lineage.claim.nonce));
-    let founders = if able.len() >= needed && !has_new_source { able } else { choose(world, Word::is_free) };
+    let needed = if birth { world.policy.size } else { candidates::needed_for_restore(world, lineage) };
+    // A failing node is left out if enough others remain, and joins later.
+    let able = candidates::choose(world, |word| word.is_free() && word.failed != Some(lineage.claim.nonce));
+    let founders =
+        if able.len() >= needed && !has_new_source { able } else { candidates::choose(world, Word::is_free) };
     if founders.len() < needed {
         return Verdict::Wait(Reason::NodesMissing { present: founders.len(), needed });
     }
@@ -93,7 +89,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
     let Some((stored, version)) = world.stored() else {
-        return Verdict::Wait(super::birth::store_reason(world));
+        return Verdict::Wait(store::wait_reason(world));
     };
     if stored.nonce != lineage.nonce {
         return Verdict::Wait(Reason::ClaimNotInStore);
@@ -101,7 +97,7 @@ pub fn consider(world: &World) -> Verdict {
     let Some(position) = founders.iter().position(|founder| Some(founder.node) == world.node()) else {
         return Verdict::Wait(Reason::NoSeat { members: founders.len() });
     };
-    if idle < patience + turn(position) && !(failed && position == 0) {
+    if idle < patience + stagger(position) && !(failed && position == 0) {
         return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
     }
     let (nonce, random) = nonces(world);

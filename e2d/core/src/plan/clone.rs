@@ -1,25 +1,28 @@
-//! One disk on two machines: the copy that is not at the member's own address gives its identity up. If the
-//! member was removed meanwhile, none of them has a place, and both do; else both wait.
+//! Handles one disk running on two machines.
 //!
-//! Two that were copied before they had an identity have one each, and are known by the member that both claim to be:
-//! nothing is started beside such a twin.
+//! The copy that is not at the member's address retires its ID. If the member was removed, both do; if the address is
+//! unknown, both wait. Disks copied before they had a node ID are recognized by their shared member ID, and etcd does
+//! not start beside such a twin.
+//!
+//! Limitation: twins are detected through gossip. If both start at the same moment, both run until one reads etcd's
+//! member list.
 
-use super::disk::abandon;
-use super::{Verdict, restart};
 use crate::action::{Action, StopReason};
-use crate::interview;
 use crate::memory::{Phase, Place};
 use crate::observe::{DataDir, World};
+use crate::query::membership;
 use crate::reason::Reason;
 use crate::safety;
+use crate::step::{retire, startup};
+use crate::verdict::Verdict;
 use crate::word::EtcdWord;
 use std::net::IpAddr;
 
-/// Considers whether another machine speaks with our node id.
+/// Considers whether another machine uses this node's ID.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(other) = world.clone_at else { return beside_a_twin(world) };
-    let home = home(world);
+    let home = membership::home(world);
     let at_home = home == Some(world.me.peer_url.as_str());
     if at_home {
         return Verdict::Idle;
@@ -37,18 +40,17 @@ pub fn consider(world: &World) -> Verdict {
         }
         None => {
             return match world.state.place.filter(|place| is_unlisted(world, place)) {
-                Some(place) => restart::removed(world, &place),
-                // Where the record cannot tell the two apart, neither gives up.
+                Some(place) => startup::on_removed(world, &place),
+                // Neither copy can be identified as the original.
                 None => Verdict::Wait(Reason::Cloned(other.to_string())),
             };
         }
     };
-    abandon(world, because)
+    retire(world, because)
 }
 
-/// Another machine in sight whose disk is the same member under an identity of its own: one of the two is a copy from before
-/// e2d ran on either. Who of them came first is not known, so what runs goes on, and the other waits for a person; where both
-/// run, whoever is away from where etcd's list has the member stops.
+/// Handles a peer with a different node ID and the same member ID. A running twin continues and a stopped one waits for
+/// an operator. If both run, the one that is not at the listed address stops.
 fn beside_a_twin(world: &World) -> Verdict {
     let Some(place) = world.state.place else { return Verdict::Idle };
     let here = safety::host(&world.me.peer_url);
@@ -68,32 +70,9 @@ fn beside_a_twin(world: &World) -> Verdict {
     if runs && away { Verdict::Act(Action::Stop { why: StopReason::Cloned(twin.addr) }) } else { Verdict::Idle }
 }
 
-/// Whether this disk knows who the members are, and that its own is none of them, neither by its id nor by its node.
+/// Returns whether the member list is known and has neither this member nor this node.
 fn is_unlisted(world: &World, place: &Place) -> bool {
     let recorded = world.lineage().into_iter().flat_map(|lineage| &lineage.members);
     let mut listed = world.recall.members.iter().chain(recorded).peekable();
     listed.peek().is_some() && listed.all(|member| member.member != place.member && member.node != world.node())
-}
-
-/// Where this disk's member belongs, as far as it is written down: where it last ran, else in etcd's list, in the record,
-/// or in the claim.
-pub(super) fn home(world: &World) -> Option<&str> {
-    if let Some(home) = &world.state.home {
-        return Some(home);
-    }
-    let me = world.node()?;
-    let listed = world.recall.members.iter().find(|member| member.node == Some(me));
-    let lineage = world.lineage();
-    let recorded = listed.or_else(|| lineage?.recorded(me)).map(|member| member.peer_url.as_str());
-    recorded.or_else(|| Some(lineage?.founder(me)?.peer_url.as_str()))
-}
-
-/// Where the member belongs, if that is another machine than this one and there are others to ask: then this disk may be
-/// a copy, and even if it was moved, the others look for its etcd there.
-pub(crate) fn elsewhere<'a>(world: &'a World, place: &Place) -> Option<&'a str> {
-    let home = home(world)?;
-    let alone = interview::fellows(world, place).voters <= 1;
-    // A name in etcd's list, as plain etcd may have it, says nothing about the machine that this is.
-    let named = world.state.home.is_none() && safety::host(home).is_none_or(|host| host.parse::<IpAddr>().is_err());
-    (!alone && !named && safety::host(home) != safety::host(&world.me.peer_url)).then_some(home)
 }

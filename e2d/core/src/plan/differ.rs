@@ -1,21 +1,21 @@
-//! A member whose keyspace is not that of a majority is removed, and filled again as a newcomer (S3, S6).
+//! Removes a member whose keyspace hash differs from the majority's, so that it resyncs (S3, S6).
 //!
-//! The leader's node compares digests (see [`Accord`]). Where it is itself the one that differs it stops etcd, which hands
-//! leadership to somebody who can judge. Where nobody has a majority only a person can tell who is right, and no backup is taken.
-//! When all agree again, etcd's alarm, under which it takes no writes, is taken back.
+//! [`crate::divergence`] compares the hashes on the leader's node. A diverged leader stops etcd, so that a healthy
+//! member takes over and removes it. If no majority agrees, backups are suspended until an operator acts. The CORRUPT
+//! alarm is disarmed once all hashes match.
 
-use super::Verdict;
 use crate::action::{Action, StopReason};
 use crate::observe::{Accord, World};
 use crate::reason::Reason;
 use crate::safety;
+use crate::verdict::Verdict;
 
-/// What the comparison showed, if this node's etcd leads: a follower judges nobody.
+/// Returns the comparison result, which only the leader has.
 fn accord(world: &World) -> Option<&Accord> {
     world.leads().then_some(&world.etcd.accord)
 }
 
-/// Considers whether our own etcd, which leads, holds something else than the others.
+/// Considers stopping the local leader because it has diverged.
 #[must_use]
 pub fn own(world: &World) -> Verdict {
     let (Some(accord), Some(place), Some(members)) = (accord(world), world.state.place, world.members()) else {
@@ -25,12 +25,12 @@ pub fn own(world: &World) -> Verdict {
     match accord.strays.contains(&place.member) {
         false => Verdict::Idle,
         true if goes_on() => Verdict::Act(Action::Stop { why: StopReason::Differs }),
-        // It changes no members meanwhile: a newcomer would be filled from what this one holds.
+        // Waiting blocks membership changes, which would copy the diverged data to a learner.
         true => Verdict::Wait(Reason::MembersDiffer),
     }
 }
 
-/// Considers the others. What cannot be done about them now keeps nothing else from being done.
+/// Considers removing a diverged follower. An unsafe removal does not block later decisions.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(accord), Some(members)) = (accord(world), world.members()) else { return Verdict::Idle };

@@ -1,16 +1,18 @@
-//! The disk comes first: who it is, what it holds, and whether the two fit.
+//! Checks that the node's identity matches its data directory.
 //!
-//! A disk that gave its identity up is emptied, into quarantine, and gets a new one. A member whose
-//! data is missing gives its identity up (S11). Data that is somebody else's is not touched.
+//! A node with a retired ID quarantines its data and creates a new ID. A member whose data is missing retires its ID
+//! (S11). Another member's data is never modified.
 
-use super::{Verdict, clone, nonces};
 use crate::action::{Action, Refusal, StopReason};
 use crate::id::NodeId;
 use crate::lineage::{ClaimKind, LineageState};
-use crate::memory::{FORMER_IDS, Identity, Phase, State};
+use crate::memory::{FORMER_IDS, Identity, Phase};
 use crate::observe::{DataDir, World};
+use crate::query::{membership, nonces};
 use crate::reason::Reason;
 use crate::safety;
+use crate::step::retire;
+use crate::verdict::Verdict;
 
 /// Considers the disk.
 #[must_use]
@@ -21,7 +23,7 @@ pub fn consider(world: &World) -> Verdict {
         DataDir::ForeignOwner(what) => {
             return Verdict::Act(Action::Refuse { why: Refusal::ForeignOwner(what.clone()) });
         }
-        // etcd finds that out only after it has written, and 3.4 not at all. One that runs on it is left alone.
+        // etcd notices this only after writing, and 3.4 never does. A running etcd is left alone.
         DataDir::NewerData(what) if world.runs().is_none() => {
             return Verdict::Act(Action::Refuse { why: Refusal::NewerData(what.clone()) });
         }
@@ -40,28 +42,28 @@ pub fn consider(world: &World) -> Verdict {
         }
         Phase::Abandoned => {
             let mut former = identity.former.clone();
-            // Elsewhere than at its member's place it may be a copy, and what it gives up is not its own: the word
-            // that this id is gone would kill the original. A copy of a disk that held nothing knows of no place.
-            if clone::home(world) == Some(world.me.peer_url.as_str()) {
+            // Announce the retired ID only from the member's own address. A copy that announced it would get the
+            // original removed.
+            if membership::home(world) == Some(world.me.peer_url.as_str()) {
                 former.push(identity.node);
             }
             former.drain(..former.len().saturating_sub(FORMER_IDS));
             Verdict::Act(Action::Identify(fresh(world, former)))
         }
-        // etcd may have spoken under this identity, and what it promised is lost with its data.
-        Phase::Member | Phase::Sealed if empty && !running => abandon(world, missing(world, "the data")),
-        // Unless this very run is about to start it for the first time.
+        // etcd may have voted under this identity, and those votes are lost with its data.
+        Phase::Member | Phase::Sealed if empty && !running => retire(world, missing(world, "the data")),
+        // The same applies unless this process is about to start it for the first time.
         Phase::Joining | Phase::Founding if empty && !running && world.state.ran && !about_to_start(world) => {
-            abandon(world, missing(world, "the raft log"))
+            retire(world, missing(world, "the raft log"))
         }
-        // It was a member, and its disk has forgotten all about it: it was set back to before.
-        Phase::Empty if empty && was_a_member(world, identity.node) => abandon(
+        // The disk was rolled back to before it joined.
+        Phase::Empty if empty && was_a_member(world, identity.node) => retire(
             world,
             "disk rolled back: it is empty, but the member list shows that this member has run".to_owned(),
         ),
-        // It has run, and knows no more than that it was to restore. (A birth is recorded before anybody runs.)
+        // The disk was rolled back to before its restore. (A bootstrap marks members as started in advance.)
         Phase::Founding if !running && !world.state.ran && restores(world) && was_a_member(world, identity.node) => {
-            abandon(world, "disk rolled back: it has no record of a start, but the member list shows one".to_owned())
+            retire(world, "disk rolled back: it has no record of a start, but the member list shows one".to_owned())
         }
         Phase::Member | Phase::Joining | Phase::Sealed | Phase::Founding | Phase::Empty => mismatch(world),
     }
@@ -71,20 +73,19 @@ fn restores(world: &World) -> bool {
     world.lineage().is_some_and(|lineage| lineage.claim.kind != ClaimKind::Birth)
 }
 
-/// Whether this run of the process noted the start and has not carried it out yet, or has seen etcd
-/// end before it wrote anything.
+/// Returns whether this process has a start pending, or saw etcd exit before writing anything.
 fn about_to_start(world: &World) -> bool {
     let wrote_nothing = world.launched.is_some() && world.launched == world.state.place.map(|place| place.claim);
     world.raised == Some(world.state.start) || world.promised.is_some() || wrote_nothing
 }
 
-/// Whether the record names this disk, which holds nothing, as a member that has run.
+/// Returns whether the stored member list shows that this node has run.
 fn was_a_member(world: &World, me: NodeId) -> bool {
     let live = world.lineage().filter(|lineage| lineage.state == LineageState::Live);
     live.is_some_and(|lineage| lineage.members.iter().any(|member| member.node == Some(me) && member.started))
 }
 
-/// Data of another cluster than the one on record was put here by somebody.
+/// Refuses data that belongs to a different member than the local state records.
 fn mismatch(world: &World) -> Verdict {
     let (Some(DataDir::Member(data)), Some(place)) = (&world.data, world.state.place) else { return Verdict::Idle };
     if (data.cluster, data.member) == (place.cluster, place.member) {
@@ -97,17 +98,10 @@ fn mismatch(world: &World) -> Verdict {
     Verdict::Act(Action::Refuse { why })
 }
 
-/// What was lost of a member.
+/// Describes the missing data.
 fn missing(world: &World, what: &str) -> String {
     let whose = world.state.place.map(|place| format!(" of member {} of epoch {}", place.member, place.epoch));
     format!("{what}{} is missing", whose.unwrap_or_default())
-}
-
-/// Gives this disk's identity up, durably, before anything else is done about it; `because` is kept for
-/// whoever asks later why the data was set aside.
-pub(super) fn abandon(world: &World, because: String) -> Verdict {
-    let state = State { phase: Phase::Abandoned, because: Some(because), ..world.state.clone() };
-    Verdict::Act(Action::Remember(Box::new(state)))
 }
 
 fn fresh(world: &World, former: Vec<NodeId>) -> Identity {

@@ -1,29 +1,30 @@
-//! A lineage whose object is lost with all its disks, and that somebody names: another epoch of it begins with the newest of its archives (S3).
+//! Restores the lineage given by `--lineage` after its object and all disks were lost (S3).
 //!
-//! What the nodes remember of the object, or else the archives tell, stands for it. Nobody can see that the disks are lost; so a cluster that lives is given
-//! the time to write its object again.
+//! The object is reconstructed from the nodes' copies or from the snapshots. The loss cannot be verified, so a running
+//! cluster first gets time to rewrite its object.
 
-use super::shared::REWRITTEN;
-use super::{Verdict, restore};
 use crate::action::Action;
 use crate::id::{ClusterId, Epoch, LineageId, Nonce};
 use crate::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState, Pinned, Source};
 use crate::observe::{ArchiveSeen, StoreView, World};
+use crate::query::store::LostLineage;
+use crate::query::{candidates, loss, restore_point, store};
 use crate::reason::Reason;
-use crate::time::Moment;
+use crate::step::next_epoch;
+use crate::verdict::Verdict;
 use crate::word::{StoreWord, Word};
 
-/// How many epochs are left out. Claims that got stuck may have raised the epoch every few seconds, and nobody must take what is left of those for newer.
-const LEFT_OUT: u64 = 100_000;
+/// Epochs to skip. Stalled claims may have used many, and their leftovers must not look newer.
+const SKIPPED_EPOCHS: u64 = 100_000;
 
-/// Considers going on with a lineage that is lost.
+/// Considers restoring a lineage whose object is lost.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    let Some(Missed { view, id, since }) = missed(world) else { return Verdict::Idle };
-    if !restore::is_free(world) || world.runs().is_some() {
+    let Some(LostLineage { view, id, since }) = store::lost_lineage(world) else { return Verdict::Idle };
+    if !candidates::is_free(world) || world.runs().is_some() {
         return Verdict::Idle;
     }
-    let remaining = REWRITTEN.saturating_sub(world.now.since(since));
+    let remaining = store::REWRITTEN_WITHIN.saturating_sub(world.now.since(since));
     if !remaining.is_zero() {
         return Verdict::Wait(Reason::MayBeRewritten { remaining });
     }
@@ -35,52 +36,27 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(Reason::StoreNotShared { node, theirs });
     }
     let Some(past) = past(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
-    let found = restore::all_heard(world).and_then(|()| restore::chosen(world, &past));
-    let (source, said) = match found {
+    let found = loss::all_reported(world).and_then(|()| restore_point::latest(world, &past));
+    let (source, warning) = match found {
         Ok(found) => found,
         Err(reason) => return Verdict::Wait(reason),
     };
-    let bump = source.bump.saturating_add(world.policy.bump.saturating_mul(LEFT_OUT));
+    let bump = source.bump.saturating_add(world.policy.bump.saturating_mul(SKIPPED_EPOCHS));
     let told = "--lineage declares the lineage object and all disks lost";
-    let evidence = std::iter::once(told.to_owned()).chain(said).collect();
-    match restore::claim(world, &past, None, Source { bump, ..source }, evidence) {
+    let evidence = std::iter::once(told.to_owned()).chain(warning).collect();
+    match next_epoch::claim(world, &past, None, Source { bump, ..source }, evidence) {
         Verdict::Act(Action::WriteLineage { replaces, mut lineage }) => {
-            lineage.epoch = Epoch(lineage.epoch.0.saturating_add(LEFT_OUT));
+            lineage.epoch = Epoch(lineage.epoch.0.saturating_add(SKIPPED_EPOCHS));
             Verdict::Act(Action::WriteLineage { replaces, lineage })
         }
         verdict => verdict,
     }
 }
 
-struct Missed<'a> {
-    view: &'a StoreView,
-    id: LineageId,
-    since: Moment,
-}
-
-/// The lineage that is to be gone on with, where the store shows none, and since when it is known to be missed.
-fn missed(world: &World) -> Option<Missed<'_>> {
-    let id = world.policy.follows.filter(|_| world.policy.has_store)?;
-    let view = world.store_view().filter(|view| view.lineage.is_none())?;
-    let shown_since = world.store_shows.as_ref()?.at;
-    let since = match world.lineage() {
-        // What was heard since may be newer than the look.
-        Some(known) if known.lineage == id => shown_since.max(world.lineage_since),
-        Some(_) => return None,
-        None => shown_since,
-    };
-    Some(Missed { view, id, since })
-}
-
-/// Whether an ended epoch is no longer waited for, since its object is lost.
-pub(super) fn is_missed(world: &World) -> bool {
-    missed(world).is_some()
-}
-
-/// The object as it may have been.
+/// Reconstructs the lost lineage object.
 fn past(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
     let ours = view.archives.iter().filter(|archive| archive.lineage == id && archive.epoch != Epoch(0));
-    // What a sealed disk alone had was refused if a later election came.
+    // Entries that only a sealed disk had were rejected if a later term exists.
     let newest = ours.max_by_key(|archive| (archive.epoch, archive.term, archive.reaches, !archive.sealed));
     let closed = view.closed.iter().filter(|closed| closed.lineage.is_none_or(|of| of == id));
     let epochs = newest.map(|newest| newest.epoch).into_iter().chain(closed.map(|closed| closed.epoch));
@@ -107,7 +83,7 @@ fn past(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
         pinned: None,
         history: vec![],
     };
-    // What a pause has kept counts where the object names it.
+    // A final snapshot counts only if it is pinned.
     let pinned = newest.map(|&ArchiveSeen { id, epoch, revision, .. }| Pinned { archive: id, epoch, revision });
     Some(Lineage { epoch, ending: None, pinned, ..known.unwrap_or_else(told) })
 }

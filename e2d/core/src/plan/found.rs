@@ -1,69 +1,70 @@
-//! A node that a claim names founds the claimed epoch.
+//! Starts an initial member of a new epoch (S1, S7, S8, S9).
 //!
-//! Birth: all founders promise durably; the last promise makes the lineage live; only then does
-//! anybody start, at once for clients. Restore: each founder restores the claim's one archive and
-//! starts gated; a majority that runs, serves e2d and agrees byte for byte makes it live; then each
-//! reopens for clients, followers first (S1, S7, S8, S9).
+//! Bootstrap: all initial members commit durably, the epoch goes live, and only then does etcd start. Restore: each
+//! restores the same snapshot and starts gated, that is, closed to clients. The epoch goes live once a majority has
+//! matching keyspace hashes. Each member then restarts for clients, followers first.
+//!
+//! Limitation: those two starts and the hash between them are why goal T6 is missed. Hashing and writing the restore
+//! marker offline would save one start, but the epoch would go live before etcd is known to run on the data.
 
-use super::disk::abandon;
-use super::{Verdict, birth, claim, nonces, restart, turn};
 use crate::action::{Action, Cluster, Launch, Refusal, StopReason};
 use crate::id::{NodeId, Nonce};
 use crate::lineage::{ClaimKind, Founder, Lineage, LineageState, Recorded};
 use crate::memory::{Phase, Place, State};
 use crate::observe::{DataDir, ExitCause, Gate, Process, World};
-use crate::quorum;
+use crate::query::{health, nonces, store};
 use crate::reason::Reason;
-use crate::safety;
+use crate::step::{retire, stagger, startup};
+use crate::verdict::Verdict;
 use crate::vow::Vow;
 use crate::word::{EtcdWord, Word};
+use crate::{quorum, safety};
 use std::time::Duration;
 
-/// How long founders that come later are waited for, where enough others have come.
-const OTHERS: Duration = Duration::from_secs(5);
+/// How long to wait for slower initial members once a majority is ready.
+const STRAGGLER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// How soon after its start an etcd, or the e2d beside it, tells that it serves. Whoever does not is still loading.
-const TELLS: Duration = Duration::from_secs(2);
+/// How soon a started member reports that it serves, unless it is still loading.
+const REPORT_DELAY: Duration = Duration::from_secs(2);
 
 /// Considers the claim that names this node.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(me), Some(lineage)) = (world.node(), world.lineage()) else { return Verdict::Idle };
     let Some(founder) = lineage.founder(me) else { return Verdict::Idle };
-    // Another machine was meant, with a copy of this disk.
+    // The claim may name another machine with a copy of this disk.
     let meant = safety::host(&founder.peer_url) == safety::host(&world.me.peer_url);
     let promised = world.state.place.is_some_and(|place| place.claim == lineage.claim.nonce);
     if !meant && matches!(world.state.phase, Phase::Empty | Phase::Founding) {
         return match world.state.place.filter(|_| promised && lineage.state == LineageState::Live) {
-            Some(place) => restart::give_way(world, &place, &founder.peer_url),
-            // Its seat may have been given away since.
+            Some(place) => startup::on_moved_disk(world, &place, &founder.peer_url),
+            // The member may have been replaced since.
             None if lineage.state == LineageState::Live && lineage.recorded(me).is_none() => Verdict::Idle,
             None => Verdict::Wait(Reason::Elsewhere(founder.peer_url.clone())),
         };
     }
     match (world.state.phase, lineage.state) {
         (Phase::Empty | Phase::Founding, LineageState::Forming) if !promised => promise(world, lineage, founder),
-        // Late, but still wanted. Nobody is born late: every founder of a birth had promised.
+        // Late for a restore, but still listed. A bootstrap waits for all its members.
         (Phase::Empty | Phase::Founding, LineageState::Live)
             if !promised && lineage.recorded(me).is_some_and(|member| !member.started) =>
         {
             promise(world, lineage, founder)
         }
-        (Phase::Founding, _) if promised => go_on(world, lineage, founder),
+        (Phase::Founding, _) if promised => advance(world, lineage, founder),
         (Phase::Member, LineageState::Live) if promised => reopen(world, lineage),
         _ => Verdict::Idle,
     }
 }
 
-/// Promises to found the claimed epoch: durably, and only after this node's own look at the store
-/// has shown the claim.
+/// Durably commits to the claim, once this node has read it from the store.
 fn promise(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
     if world.policy.has_store
         && let Some(wait) = not_in_our_store(world, lineage)
     {
         return wait;
     }
-    // Whoever vowed to others since would count in two majorities.
+    // A node that has since voted for another set would count in two majorities.
     if !world.policy.has_store
         && lineage.claim.kind == ClaimKind::Birth
         && world.state.vows.last().map(Vow::founds) != Some((lineage.lineage, lineage.claim.nonce))
@@ -97,25 +98,25 @@ fn promise(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
     Verdict::Act(Action::Remember(Box::new(state)))
 }
 
-/// The claim counts only when our own look at the store shows it too (see `shared`).
+/// Waits until this node's own store read shows the claim (see `shared`).
 fn not_in_our_store(world: &World, lineage: &Lineage) -> Option<Verdict> {
     if world.store_view().is_none() {
-        return Some(Verdict::Wait(super::birth::store_reason(world)));
+        return Some(Verdict::Wait(store::wait_reason(world)));
     }
     let stored = world.stored().is_some_and(|(stored, _)| stored.claim.nonce == lineage.claim.nonce);
     (!stored).then_some(Verdict::Wait(Reason::ClaimNotInStore))
 }
 
-/// From the promise to the first start, and to `live`.
-fn go_on(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
+/// Advances from the commitment to the first start and a live epoch.
+fn advance(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
     let birth = lineage.claim.kind == ClaimKind::Birth;
     let live = lineage.state == LineageState::Live;
     let has_data = matches!(world.data, Some(DataDir::Member(_)));
     if let (None, Some(DataDir::Unreadable(what) | DataDir::Unlogged(what))) = (world.runs(), &world.data) {
-        return spoilt(world, lineage, what);
+        return on_unreadable_data(world, lineage, what);
     }
     if live && world.runs().is_none() && is_deserted(world, lineage) {
-        return abandon(world, "this initial member never started, and no other member has data".to_owned());
+        return retire(world, "this initial member never started, and no other member has data".to_owned());
     }
     match world.runs() {
         Some(Gate::Open) => became_member(world),
@@ -136,25 +137,25 @@ fn go_on(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
     }
 }
 
-/// Whether this claim can be founded no more: this disk never ran in it, and no other member has anything of it.
+/// Returns whether this node never ran in the epoch and no other member has data.
 fn is_deserted(world: &World, lineage: &Lineage) -> bool {
     !world.state.ran && safety::others_have_nothing(world, lineage)
 }
 
-/// Restored data that cannot be read: restored again if etcd has never run on it, else this founder
-/// gives its identity up, for what it said is lost (S11). If others may have served clients by now, only when they do.
-fn spoilt(world: &World, lineage: &Lineage, what: &str) -> Verdict {
+/// Handles unreadable restored data. It is restored again if etcd never ran on it. Otherwise the node retires its ID
+/// (S11), which needs a quorum to resync from if clients may have been served.
+fn on_unreadable_data(world: &World, lineage: &Lineage, what: &str) -> Verdict {
     match (world.state.opened, world.state.ran) {
         (false, false) => safety::prove_never_served(world)
             .map_or(Verdict::Idle, |evidence| Verdict::Act(Action::Quarantine(evidence))),
         (false, true) if is_unserved(world, lineage) => {
-            abandon(world, format!("restored data became unreadable after etcd started: {what}"))
+            retire(world, format!("restored data became unreadable after etcd started: {what}"))
         }
-        _ => restart::damaged(world, what),
+        _ => startup::on_damaged_data(world, what),
     }
 }
 
-/// Whether nobody can have been served under this claim: it still forms, or nobody else founds it.
+/// Returns whether no client can have been served: the epoch is still forming, or has only this member.
 fn is_unserved(world: &World, lineage: &Lineage) -> bool {
     let claim = lineage.claim.nonce;
     let mut stored = world.stored().into_iter().map(|(stored, _)| stored);
@@ -162,33 +163,33 @@ fn is_unserved(world: &World, lineage: &Lineage) -> bool {
     !world.state.opened && (forms || lineage.claim.founders.len() == 1)
 }
 
-/// Starts etcd. A founder of a birth that promised in this very run has nothing to forget, for nobody ran before all had
-/// promised. Any other may have been set back to its promise, or to before it, so it asks the others first (S11).
+/// Starts etcd after the startup check (S11). The check is skipped for a bootstrap that this process committed to,
+/// because no member can have run before.
 fn start(world: &World, lineage: &Lineage, founder: &Founder, gate: Gate) -> Verdict {
     match &world.etcd.process {
         Process::Exited { cause: ExitCause::NewerData(what), .. } => {
             return Verdict::Act(Action::Refuse { why: Refusal::NewerData(what.clone()) });
         }
-        Process::Exited { cause: ExitCause::Corrupt(what), .. } => return spoilt(world, lineage, what),
+        Process::Exited { cause: ExitCause::Corrupt(what), .. } => return on_unreadable_data(world, lineage, what),
         Process::Exited { .. } | Process::Absent | Process::Running { .. } => {}
     }
     let fresh = world.promised == Some(lineage.claim.nonce) && lineage.claim.kind == ClaimKind::Birth;
     if !fresh {
-        match restart::ask(world) {
+        match startup::check(world) {
             Ok(()) => {}
             Err(Verdict::Wait(Reason::DiskWentBack { witness })) if is_unserved(world, lineage) => {
-                return abandon(world, format!("local data is older than node {witness} last saw in this epoch"));
+                return retire(world, format!("local data is older than node {witness} last saw in this epoch"));
             }
             Err(verdict) => return verdict,
         }
     }
-    // A restore has just read the store. A disk that was set back to before its first start is known by what is there now.
+    // Only the store reveals a disk that was rolled back to before its first start.
     let restores = lineage.claim.kind != ClaimKind::Birth;
     if restores && !world.state.ran && world.policy.has_store && world.store_view().is_none() {
-        return Verdict::Wait(birth::store_reason(world));
+        return Verdict::Wait(store::wait_reason(world));
     }
     let index = if let Some(DataDir::Member(data)) = &world.data { data.index } else { 0 };
-    if !fresh && let Err(verdict) = restart::check_store(world, index) {
+    if !fresh && let Err(verdict) = startup::check_store(world, index) {
         return verdict;
     }
     let opened = world.state.opened || gate == Gate::Open;
@@ -216,21 +217,21 @@ fn launch(world: &World, lineage: &Lineage, founder: &Founder, gate: Gate) -> La
         members: lineage.initial_cluster(),
         token: lineage.token(),
         gate,
-        compares: restart::others_serve(world, &place),
+        compares: health::others_serve(world, &place),
     }
 }
 
-/// etcd runs for clients: this disk is a member from now on.
+/// Records this node as a member once etcd is open to clients.
 fn became_member(world: &World) -> Verdict {
     if world.status().is_none() {
-        return Verdict::Wait(restart::unsettled(world));
+        return Verdict::Wait(health::no_status_reason(world));
     }
     let home = Some(world.me.peer_url.clone());
     let state = State { phase: Phase::Member, opened: true, home, ..world.state.clone() };
     Verdict::Act(Action::Remember(Box::new(state)))
 }
 
-/// Birth: the lineage goes live when every founder has promised.
+/// Bootstrap: marks the epoch live once all initial members have committed.
 fn all_promised(world: &World, lineage: &Lineage) -> Verdict {
     let me = world.node();
     let missing: Vec<NodeId> = lineage
@@ -247,10 +248,10 @@ fn all_promised(world: &World, lineage: &Lineage) -> Verdict {
     write_live(world, lineage)
 }
 
-/// Restore: the lineage goes live when a majority runs gated, serves, and agrees.
+/// Restore: marks the epoch live once a gated majority serves with matching hashes.
 fn agree(world: &World, lineage: &Lineage) -> Verdict {
     if !world.serves() {
-        return Verdict::Wait(restart::unserved(world));
+        return Verdict::Wait(health::no_read_reason(world));
     }
     let Some(archive) = lineage.claim.source.map(|source| source.archive) else { return Verdict::Idle };
     match world.etcd.marked {
@@ -274,8 +275,8 @@ fn agree(world: &World, lineage: &Lineage) -> Verdict {
             _ => lags = true,
         }
     }
-    // Whoever runs and does not get so far, cut off from the others' etcd for one, does not hold the rest up.
-    if lags && world.now.since(latest_change(world, lineage)) < OTHERS {
+    // A lagging or partitioned member delays the others only briefly.
+    if lags && world.now.since(latest_change(world, lineage)) < STRAGGLER_TIMEOUT {
         return Verdict::Wait(Reason::Settling);
     }
     if !quorum::reached(present, founders) {
@@ -297,18 +298,18 @@ fn write_live(world: &World, lineage: &Lineage) -> Verdict {
     if !world.policy.has_store {
         return Verdict::Idle;
     }
-    let Some((stored, version)) = world.stored() else { return Verdict::Wait(super::birth::store_reason(world)) };
+    let Some((stored, version)) = world.stored() else { return Verdict::Wait(store::wait_reason(world)) };
     if stored.nonce != lineage.nonce {
         return Verdict::Wait(Reason::ClaimNotInStore);
     }
     let steady = latest_change(world, lineage);
-    if world.now.since(steady) < turn(position) {
+    if world.now.since(steady) < stagger(position) {
         return Verdict::Wait(Reason::AnothersTurn(lineage.claim.founders[0].node));
     }
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(live) })
 }
 
-/// When the last of the founders came to stand where it stands.
+/// Returns when an initial member last changed state.
 fn latest_change(world: &World, lineage: &Lineage) -> crate::time::Moment {
     let founders = lineage.claim.founders.iter().filter_map(|founder| world.peers.get(&founder.node));
     founders.map(|peer| peer.steady_since).max().unwrap_or(world.lineage_since).max(world.lineage_since)
@@ -317,25 +318,25 @@ fn latest_change(world: &World, lineage: &Lineage) -> crate::time::Moment {
 fn record_of_founders(world: &World, lineage: &Lineage) -> Vec<Recorded> {
     let birth = lineage.claim.kind == ClaimKind::Birth;
     let of = |founder: &Founder| {
-        let told = world.peers.get(&founder.node).and_then(|peer| peer.word.as_ref());
+        let reported = world.peers.get(&founder.node).and_then(|peer| peer.word.as_ref());
         let own = Some(founder.node) == world.node();
         Recorded {
             node: Some(founder.node),
             member: lineage.founder_member(founder),
             peer_url: founder.peer_url.clone(),
-            instance: if own { world.me.instance.clone() } else { told.and_then(|word| word.instance.clone()) },
-            launch: if own { world.me.launch.clone() } else { told.and_then(|word| word.launch.clone()) },
-            machine: if own { Some(world.me.machine.clone()) } else { told.map(|word| word.machine.clone()) },
-            mounted: if own { world.me.mounted } else { told.is_some_and(|word| word.mounted) },
+            instance: if own { world.me.instance.clone() } else { reported.and_then(|word| word.instance.clone()) },
+            launch: if own { world.me.launch.clone() } else { reported.and_then(|word| word.launch.clone()) },
+            machine: if own { Some(world.me.machine.clone()) } else { reported.map(|word| word.machine.clone()) },
+            mounted: if own { world.me.mounted } else { reported.is_some_and(|word| word.mounted) },
             learner: false,
-            started: birth || own || told.is_some_and(|word| word.etcd != EtcdWord::Stopped),
+            started: birth || own || reported.is_some_and(|word| word.etcd != EtcdWord::Stopped),
         }
     };
     lineage.claim.founders.iter().map(of).collect()
 }
 
-/// Runs gated, and the lineage is live: serve. At once while nobody can be served yet, and else one after the other, the
-/// leader last, so that a majority goes on committing (S4).
+/// Restarts a gated member for clients: at once while no client is served, otherwise as a rolling restart with the
+/// leader last (S4).
 fn reopen(world: &World, lineage: &Lineage) -> Verdict {
     if world.runs() != Some(Gate::Gated) {
         return Verdict::Idle;
@@ -352,19 +353,21 @@ fn reopen(world: &World, lineage: &Lineage) -> Verdict {
         founds && (word.etcd == EtcdWord::Gated || word.phase == Phase::Member) && !word.serves_clients()
     };
     let founders = u32::try_from(lineage.claim.founders.len()).unwrap_or(1);
-    // One that stops and loads takes as long as there is data; one that answers and does not serve may never.
+    // Loading scales with the data, whereas a member that responds without serving may be stuck.
     let is_worth_it = |node: NodeId, word: &Word| {
-        let patience = if word.progress.is_none() { claim::LONG } else { OTHERS * founders };
+        let patience = if word.progress.is_none() { health::SLOW_STEP_TIMEOUT } else { STRAGGLER_TIMEOUT * founders };
         let since = world.peers.get(&node).map_or(world.lineage_since, |peer| peer.steady_since);
         world.now.since(since.max(world.lineage_since)) < patience
     };
     let is_waited_for =
         |node: NodeId, word: &Word| reopens(node, word) && earlier(node, word) && is_worth_it(node, word);
     let may_serve = |founder: &Founder| match world.words().find(|(node, _)| *node == founder.node) {
-        Some((node, told)) => {
+        Some((node, reported)) => {
             let since = world.peers.get(&node).map_or(world.now, |peer| peer.steady_since);
-            let may_yet_tell = told.progress.is_none() && world.now.since(since) < TELLS;
-            told.founds(lineage.claim.nonce) && told.etcd == EtcdWord::Open && (told.serves() || may_yet_tell)
+            let may_yet_report = reported.progress.is_none() && world.now.since(since) < REPORT_DELAY;
+            reported.founds(lineage.claim.nonce)
+                && reported.etcd == EtcdWord::Open
+                && (reported.serves() || may_yet_report)
         }
         None => {
             Some(founder.node) != world.node() && lineage.recorded(founder.node).is_none_or(|member| member.started)

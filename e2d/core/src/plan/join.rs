@@ -1,18 +1,18 @@
-//! An empty node takes the seat that the cluster's leader offers it (S10, S11).
+//! Joins an empty node to the cluster at the leader's invitation (S10, S11).
 //!
-//! It asks for it by being there, empty, and knowing of a live cluster: the leader reads that in its
-//! word. It refuses a seat in an older epoch than the newest it knows, and one in another cluster
-//! than the lineage's.
+//! A node asks to join by publishing that it is empty and knows the live epoch. It ignores invitations for an older
+//! epoch or another cluster.
 
-use super::{Verdict, disk, restart};
 use crate::action::{Action, Cluster, Launch};
 use crate::lineage::LineageState;
 use crate::memory::{Phase, Place, State};
 use crate::observe::{DataDir, Gate, World};
+use crate::query::{health, loss, membership};
 use crate::reason::Reason;
-use crate::word::Invitation;
+use crate::step::{retire, startup};
+use crate::verdict::Verdict;
 
-/// Considers taking a seat.
+/// Considers joining as a learner.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let never_ran = match world.state.phase {
@@ -28,15 +28,15 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     };
     let epoch_answers = world.words().any(|(_, word)| word.holds(lineage.lineage, lineage.epoch) && word.serves());
-    let Some(invitation) = invitation(world) else {
+    let Some(invitation) = membership::received_invitation(world) else {
         return match world.state.place {
-            Some(_) if started_joining && restart::joins_nobody(world) => {
-                disk::abandon(world, "all other members were lost before this node finished joining".to_owned())
+            Some(_) if started_joining && loss::is_joining_lost_cluster(world) => {
+                retire(world, "all other members were lost before this node finished joining".to_owned())
             }
             Some(_) if !epoch_answers && world.runs().is_none() => Verdict::Wait(Reason::NoInvitation),
             _ if !epoch_answers => Verdict::Idle,
-            Some(place) if started_joining && world.runs().is_none() => restart::unseated(world, &place),
-            _ => no_seat(world),
+            Some(place) if started_joining && world.runs().is_none() => startup::on_lost_invitation(world, &place),
+            _ => wait_for_slot(world),
         };
     };
     if (invitation.epoch, invitation.claim) != (lineage.epoch, lineage.claim.nonce)
@@ -67,8 +67,8 @@ pub fn consider(world: &World) -> Verdict {
     if world.state != state {
         return Verdict::Act(Action::Remember(Box::new(state)));
     }
-    // A disk that was set back to before its first start knows nothing of it: whoever was asked then does.
-    if let Err(verdict) = restart::ask(world) {
+    // Only peers can detect a disk that was rolled back to before its first start.
+    if let Err(verdict) = startup::check(world) {
         return verdict;
     }
     Verdict::Act(Action::Start(Box::new(Launch {
@@ -78,21 +78,11 @@ pub fn consider(world: &World) -> Verdict {
         members: invitation.members.clone(),
         token: lineage.token(),
         gate: Gate::Open,
-        compares: restart::others_serve(world, &place),
+        compares: health::others_serve(world, &place),
     })))
 }
 
-/// The seat that a leader of the newest epoch offers us.
-#[must_use]
-pub(crate) fn invitation(world: &World) -> Option<&Invitation> {
-    let me = world.node()?;
-    let offers = world.words().filter_map(|(_, word)| word.invitation.as_ref());
-    // A copy of this disk on another machine is not meant.
-    let here = |invitation: &&Invitation| invitation.members.iter().any(|(_, url)| *url == world.me.peer_url);
-    offers.filter(|invitation| invitation.node == me).filter(here).max_by_key(|invitation| invitation.epoch)
-}
-
-fn no_seat(world: &World) -> Verdict {
+fn wait_for_slot(world: &World) -> Verdict {
     let members = world.lineage().map_or(0, |lineage| lineage.members.len());
     if members >= world.policy.size {
         Verdict::Wait(Reason::NoSeat { members })

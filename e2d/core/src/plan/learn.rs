@@ -1,11 +1,12 @@
-//! The newest lineage copy is written down before anything is decided by it.
+//! Persists the latest lineage object before any decision uses it.
 
-use super::{Verdict, restore};
 use crate::action::Action;
 use crate::id::LineageId;
 use crate::lineage::Lineage;
 use crate::memory::{Phase, Recall};
 use crate::observe::World;
+use crate::query::loss;
+use crate::verdict::Verdict;
 
 /// Considers a copy that is newer than the one on this disk.
 #[must_use]
@@ -15,26 +16,26 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::Recall(Box::new(recall)))
 }
 
-/// A copy that supersedes the one on this disk, if any was seen.
+/// Returns a copy that supersedes the persisted one.
 fn newest(world: &World) -> Option<&Lineage> {
     let stored = world.stored().map(|(lineage, _)| lineage);
     let seen = world.copies.values().chain(stored);
     let order = |copy: &&Lineage| (copy.version(), copy.nonce);
     if let Some(known) = world.lineage() {
-        // An empty disk that remembers another cluster belongs to the one whose store it has.
+        // An empty node follows its store rather than a cluster that it remembers.
         if let Some(stored) = stored.filter(|stored| stored.lineage != known.lineage && is_unbound(world)) {
             return Some(stored);
         }
-        // A disk belongs to what it vowed to found, if that was born.
+        // A node follows the bootstrap that it voted for, if that succeeded.
         if let Some(own) = vowed(world).filter(|own| own.lineage != known.lineage && is_unbound(world)) {
             return Some(own);
         }
-        // Without a store a lineage ends with its disks, and others may have been born since.
-        if !world.policy.has_store && is_unbound(world) && restore::all_gone(world, known).is_ok() {
+        // Without a store a lineage ends with its disks, and another may have started since.
+        if !world.policy.has_store && is_unbound(world) && loss::all_gone(world, known).is_ok() {
             let served = |copy: &&Lineage| copy.lineage != known.lineage && is_served(world, copy.lineage);
             return world.copies.values().filter(served).max_by_key(order);
         }
-        // A disk that is bound to one lineage and remembers another knows nothing yet of its own.
+        // A member that remembers another lineage accepts any copy of its own.
         let bound = world.state.place.map(|place| place.lineage).filter(|bound| *bound != LineageId(0));
         return match bound.filter(|bound| *bound != known.lineage) {
             Some(bound) => seen.filter(|copy| copy.lineage == bound).max_by_key(order),
@@ -44,7 +45,7 @@ fn newest(world: &World) -> Option<&Lineage> {
     stored.or_else(|| vowed(world)).or_else(|| world.copies.values().max_by_key(order))
 }
 
-/// The copy of the lineage that this disk's last vow founds, if that was born.
+/// Returns the lineage that resulted from this node's last bootstrap vote.
 fn vowed(world: &World) -> Option<&Lineage> {
     let founds = world.state.vows.last().filter(|_| !world.policy.has_store)?.founds();
     world.copies.values().find(|copy| (copy.lineage, copy.claim.nonce) == founds)

@@ -1,22 +1,23 @@
-//! Ends etcd's alarm over its quota, under which it takes no writes.
+//! Recovers from etcd's NOSPACE alarm.
 //!
-//! History is compacted, whoever does that otherwise; every member whose file is near its quota is defragmented; then the alarms are taken back of those that
-//! are well below it. Earlier than that, the next write would raise them again. Where what is in use alone fills the quota, only a person can help.
+//! The leader compacts history, defragments members near their quota, and only then disarms the alarms, which the next
+//! write would otherwise raise again. If live data fills the quota, operator action is required.
 
-use super::{Verdict, defrag};
 use crate::action::Action;
 use crate::id::{MemberId, Revision};
 use crate::observe::{Member, World};
 use crate::reason::Reason;
+use crate::step::maintenance;
+use crate::verdict::Verdict;
 use crate::word::Space;
 use std::time::Duration;
 
-/// How many revisions are kept at first, for whoever follows changes and is a little behind. Where there are hardly more, they are what takes the space.
+/// Revisions that the first compaction keeps for lagging watchers, unless they are most of the history.
 const TAIL: i64 = 1_000;
-/// How long the other members may take to free what the leader has freed.
-const FREED: Duration = Duration::from_secs(3);
-/// How long until more may have been deleted.
-const AGAIN: Duration = Duration::from_mins(1);
+/// How long followers may take to finish a compaction.
+const FREED_WITHIN: Duration = Duration::from_secs(3);
+/// The retry interval, in case keys have been deleted.
+const RETRY_AFTER: Duration = Duration::from_mins(1);
 
 /// Considers the next step.
 #[must_use]
@@ -29,8 +30,8 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
     let mut tight: Vec<(&Member, Space)> = Vec::new();
-    for member in defrag::in_turn(world, members) {
-        let Some(space) = defrag::space(world, member) else {
+    for member in maintenance::followers_first(world, members) {
+        let Some(space) = maintenance::space(world, member) else {
             let because = "has not reported its database size".to_owned();
             return Verdict::Wait(Reason::NotDefragmented { member: member.id, because });
         };
@@ -44,29 +45,29 @@ pub fn consider(world: &World) -> Verdict {
     let head = status.revision;
     let Some(compacted) = &world.upkeep.compacted else {
         let kept = if head.0 > 2 * TAIL { Revision(head.0 - TAIL) } else { head };
-        // What the store does not have yet is kept for its record, at first.
+        // The first compaction keeps revisions that are not backed up yet.
         return Verdict::Act(Action::Compact { to: world.upkeep.recorded.map_or(kept, |recorded| kept.min(recorded)) });
     };
-    if world.now.since(compacted.at) < FREED {
+    if world.now.since(compacted.at) < FREED_WITHIN {
         return Verdict::Wait(Reason::SpaceIsFreed);
     }
     if let Some((next, _)) = tight.iter().find(|(member, space)| is_due(world, member.id, *space)) {
-        // Nothing is written that a leader would be missed for, and the next one would have to begin anew.
-        return defrag::defragment(world, members, next, false).map_or_else(Verdict::Wait, Verdict::Act);
+        // No leadership transfer: writes fail anyway, and a new leader would start over.
+        return maintenance::defragment(world, members, next, false).map_or_else(Verdict::Wait, Verdict::Act);
     }
     if !below.is_empty() {
         return lift;
     }
     let more = head.0 - compacted.value.0;
-    if more >= TAIL || (more > 0 && world.now.since(compacted.at) >= AGAIN) {
+    if more >= TAIL || (more > 0 && world.now.since(compacted.at) >= RETRY_AFTER) {
         return Verdict::Act(Action::Compact { to: head });
     }
     Verdict::Wait(Reason::QuotaUsedUp { member: largest.id, space: *space })
 }
 
-/// Whether a member was not defragmented since history was compacted, or has much to gain again.
+/// Returns whether a member has not been defragmented since the compaction, or would gain much again.
 fn is_due(world: &World, member: MemberId, space: Space) -> bool {
     let compacted = world.upkeep.compacted.as_ref().map(|seen| seen.at);
     let last = world.upkeep.defragmented.get(&member).filter(|last| Some(last.at) >= compacted);
-    last.is_none_or(|last| world.now.since(last.at) >= AGAIN && space.gain_bytes() >= space.quota_bytes / 10)
+    last.is_none_or(|last| world.now.since(last.at) >= RETRY_AFTER && space.gain_bytes() >= space.quota_bytes / 10)
 }

@@ -1,10 +1,10 @@
-//! The end of this process: etcd is stopped in order, with leadership handed over first.
+//! Stops etcd gracefully when e2d shuts down.
 
-use super::Verdict;
 use crate::action::{Action, StopReason};
 use crate::observe::World;
+use crate::verdict::Verdict;
 
-/// Considers the order to stop.
+/// Considers a shutdown request.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     match (world.stopping, world.runs()) {

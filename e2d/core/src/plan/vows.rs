@@ -1,46 +1,46 @@
-//! Birth without a store: empty disks vow to one another (see [`crate::vow`]).
+//! Bootstraps a cluster without a backup store, by voting (see [`crate::vow`]).
 //!
-//! A lineage that somebody still remembers forbids it, unless every member of it is proved gone:
-//! without a store, the data of a cluster is lost with the last of its disks.
+//! A remembered lineage blocks the bootstrap unless all its members are proved lost. Without a store, a cluster's data
+//! ends with its last disk.
 
-use super::Verdict;
-use super::birth::{self, Gathering};
-use super::restore;
 use crate::action::Action;
 use crate::id::{Epoch, NodeId};
 use crate::lineage::{Claim, ClaimKind, FORMAT, Founder, Lineage, LineageState, Recorded};
 use crate::memory::{Phase, Recall, State};
 use crate::observe::{DataDir, World};
+use crate::query::candidates::Candidates;
+use crate::query::{candidates, loss, node_state};
 use crate::quorum::majority;
 use crate::raftid;
 use crate::reason::Reason;
+use crate::verdict::Verdict;
 use crate::vow::Vow;
 use crate::word::Word;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Considers a birth by vows.
+/// Considers a bootstrap by vote.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let idle = world.policy.has_store || world.state.phase != Phase::Empty;
     let (false, Some(me)) = (idle, world.node()) else { return Verdict::Idle };
     if let Some(lineage) = world.lineage()
-        && let Err(reason) = restore::all_gone(world, lineage)
+        && let Err(reason) = loss::all_gone(world, lineage)
     {
         return Verdict::Wait(reason);
     }
     if world.data != Some(DataDir::Empty) {
         return Verdict::Idle;
     }
-    // However many are here now: a proposal that all have vowed to is decided.
+    // A unanimous proposal is final, whichever other nodes are present.
     if let Some(vow) = world.state.vows.last()
         && vow.founders.iter().all(|node| *node == me || word_vow(world, *node) == Some(vow))
     {
-        return born(world, vow);
+        return bootstrap(world, vow);
     }
-    let founders = match birth::gather(world) {
-        Gathering::Complete(founders) => founders.into_iter().map(|founder| founder.node).collect(),
-        Gathering::Wait(reason) => return Verdict::Wait(reason),
+    let founders = match candidates::for_bootstrap(world) {
+        Candidates::Complete(founders) => founders.into_iter().map(|founder| founder.node).collect(),
+        Candidates::Wait(reason) => return Verdict::Wait(reason),
     };
     let Some(set) = fitting(world, me, founders) else { return Verdict::Wait(Reason::VowsConflict) };
     let proposer = set.first().copied().unwrap_or(me);
@@ -48,7 +48,7 @@ pub fn consider(world: &World) -> Verdict {
     let highest = highest.map(|vow| vow.round).max().unwrap_or(0);
     let vow = if proposer == me {
         match world.state.vows.last() {
-            // A founder that vowed to others in this round or a later one can only follow a higher one.
+            // A node that voted differently in this round or later needs a higher round.
             Some(last) if last.founders == set && !is_overtaken(world, last) => {
                 return Verdict::Wait(Reason::FoundersMissing(not_vowed(world, last, me)));
             }
@@ -67,19 +67,18 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(Reason::FoundersMissing(vow.founders.into_iter().filter(|node| *node != me).collect()));
     }
     let mut vows = world.state.vows.clone();
-    // An earlier vow to the same disks binds to nothing more.
+    // An earlier vote for the same set adds no constraint.
     vows.retain(|earlier| earlier.founders != vow.founders);
     vows.push(vow);
     Verdict::Act(Action::Remember(Box::new(State { vows, ..world.state.clone() })))
 }
 
-/// How many empty nodes are looked at for a set that fits: 120 sets of three, and 252 of five.
-const MOST_LOOKED_AT: usize = 10;
+/// The most nodes to search for a compatible set: 120 sets of three, or 252 of five.
+const MAX_CANDIDATES: usize = 10;
 
-/// The disks to found a cluster: those of the newest vow, else those chosen, else the first set that the vows of its own
-/// disks allow.
+/// Returns the first set that its nodes' votes allow, trying the latest votes, then `chosen`, then all others.
 fn fitting(world: &World, me: NodeId, chosen: BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
-    let own = super::say::word(world);
+    let own = node_state::word(world);
     let here: BTreeMap<NodeId, &Word> = world.words().chain([(me, &own)]).collect();
     let fits = |set: &BTreeSet<NodeId>| {
         let shares = |bound: &BTreeSet<NodeId>| set.intersection(bound).count() >= majority(bound.len());
@@ -89,11 +88,11 @@ fn fitting(world: &World, me: NodeId, chosen: BTreeSet<NodeId>) -> Option<BTreeS
     made.sort_by_key(|vow| (Reverse(vow.round), &vow.founders));
     let made = made.into_iter().map(|vow| vow.founders.clone());
     let size = world.policy.size;
-    let looked_at: Vec<NodeId> = here.keys().copied().take(MOST_LOOKED_AT).collect();
-    made.chain([chosen]).chain(sets(&looked_at, size)).find(|set| set.len() == size && fits(set))
+    let searched: Vec<NodeId> = here.keys().copied().take(MAX_CANDIDATES).collect();
+    made.chain([chosen]).chain(sets(&searched, size)).find(|set| set.len() == size && fits(set))
 }
 
-/// All sets of so many of the nodes, in order.
+/// Returns all subsets of `size` nodes, in order.
 fn sets(nodes: &[NodeId], size: usize) -> Vec<BTreeSet<NodeId>> {
     let mut grown: Vec<BTreeSet<NodeId>> = vec![BTreeSet::new()];
     for _ in 0..size {
@@ -119,8 +118,8 @@ fn not_vowed(world: &World, vow: &Vow, me: NodeId) -> Vec<NodeId> {
     vow.founders.iter().copied().filter(|node| *node != me && word_vow(world, *node) != Some(vow)).collect()
 }
 
-/// All vowed: the lineage follows from the vows alone, so that every founder writes down the same.
-fn born(world: &World, vow: &Vow) -> Verdict {
+/// Derives the lineage from a unanimous vote, so that every initial member persists the same one.
+fn bootstrap(world: &World, vow: &Vow) -> Verdict {
     let (lineage, claim) = vow.founds();
     let mut founders = Vec::new();
     for node in &vow.founders {

@@ -1,4 +1,4 @@
-//! Disks that will never speak again, or have nothing to say: what is proved without waiting for silence.
+//! Proofs that a member is permanently lost or never had data, without waiting for a failure timeout.
 
 use super::host;
 use crate::id::{LineageId, NodeId};

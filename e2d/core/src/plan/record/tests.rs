@@ -1,12 +1,12 @@
-//! What the record says of each member, and when it is written.
+//! Tests of the stored member list: its contents and when it is written.
 
 use super::*;
 use crate::id::{BootId, Epoch, LineageId, MemberId, NodeId};
-use crate::lineage::{Claim, ClaimKind, FORMAT};
+use crate::lineage::{Claim, ClaimKind, FORMAT, Recorded};
 use crate::memory::{Identity, Phase, Place, Recall, State};
-use crate::observe::{Gate, Me, Policy, Process, Seen, Status, StoreView, Version};
+use crate::observe::{Gate, Me, Member, Policy, Process, Seen, Status, StoreView, Version};
 use crate::time::Moment;
-use crate::word::Word;
+use crate::word::{Past, Word};
 use std::net::SocketAddr;
 use std::time::Duration;
 

@@ -1,32 +1,32 @@
-//! What a cluster begins with, where the store has no lineage: with nothing, or with what another program left.
+//! The initial data of a cluster whose store has no lineage object.
 //!
-//! Only a person can know that the cluster of another program is gone. Whoever imports a backup says so: what that leaves is an archive of
-//! epoch 0, in which no cluster of ours ever was, and the empty nodes begin epoch 1 with it. Archives of any other epoch say that the
-//! lineage object was lost, which is no reason to begin anything.
+//! Only an operator can know that another tool's cluster is gone, and confirms it by importing its backup. The import
+//! is a snapshot of epoch 0, from which epoch 1 starts. Snapshots of any other epoch mean that the lineage object was
+//! lost, and block the bootstrap.
 
 use crate::id::Epoch;
 use crate::observe::{ArchiveSeen, Others, StoreView, World};
 use crate::reason::Reason;
 
-/// What a cluster begins with.
+/// The initial data of a new cluster.
 #[derive(Clone, Copy)]
-pub(super) enum Origin<'a> {
+pub(crate) enum Origin<'a> {
     /// Nothing: the store is empty.
     Nothing,
-    /// A backup of another program that was imported.
+    /// An imported snapshot.
     Imported(&'a ArchiveSeen),
-    /// The same, which is to be imported first.
+    /// A backup that must be imported first.
     Old,
 }
 
-/// Finds it, in a store that shows no lineage.
-pub(super) fn origin<'a>(world: &World, view: &'a StoreView) -> Result<Origin<'a>, Reason> {
+/// Determines the initial data from a store without a lineage object.
+pub(crate) fn origin<'a>(world: &World, view: &'a StoreView) -> Result<Origin<'a>, Reason> {
     if view.others == Others::Ours || view.archives.iter().any(|archive| archive.epoch != Epoch(0)) {
         return Err(Reason::BackupsWithoutLineage);
     }
     let verified = view.archives.iter().filter(|archive| archive.verified);
     let newest = verified.max_by_key(|archive| (archive.revision, archive.id));
-    // One that another node may be able to open.
+    // Another node may be able to open it.
     let closed = view.closed.iter().max_by_key(|closed| closed.revision);
     if let Some(closed) = closed.filter(|closed| newest.is_none_or(|newest| closed.revision > newest.revision)) {
         return Err(Reason::ArchiveClosed(closed.clone()));

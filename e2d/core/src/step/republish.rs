@@ -3,10 +3,10 @@
 //! etcd serves clients only after it has applied that request (`publishV3` in its `server.go`). When the entry arrives
 //! inside a raft snapshot, etcd retries after 7 s. With a small database, a restart is quicker.
 
-use super::Verdict;
 use crate::action::{Action, StopReason};
 use crate::memory::Phase;
 use crate::observe::{Process, World};
+use crate::verdict::Verdict;
 use std::time::Duration;
 
 /// Later than this after its start, etcd's own retry comes first.
@@ -25,7 +25,7 @@ pub fn applies(world: &World) -> bool {
     is_young && is_first_start && world.space().is_none_or(|space| space.file_bytes <= MAX_DATABASE_BYTES)
 }
 
-pub(super) fn consider(world: &World) -> Option<Verdict> {
+pub(crate) fn consider(world: &World) -> Option<Verdict> {
     let seen = world.etcd.unpublished.filter(|_| applies(world))?;
     (seen.at.since(seen.value) >= GRACE).then_some(Verdict::Act(Action::Stop { why: StopReason::Republish }))
 }

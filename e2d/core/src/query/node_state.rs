@@ -1,4 +1,4 @@
-//! What a node tells about itself, and how often it looks at the store: both follow from the world.
+//! The state that this node publishes, and its poll interval for the backup store.
 
 use crate::action::Kind;
 use crate::ending::Next;
@@ -6,10 +6,11 @@ use crate::id::Nonce;
 use crate::lineage::LineageState;
 use crate::memory::Phase;
 use crate::observe::{DataDir, Gate, Others, World};
+use crate::query::{membership, store};
 use crate::word::{Departure, EtcdWord, Known, Log, Past, Progress, StoreWord, Word};
 use std::time::Duration;
 
-/// This node's word.
+/// Returns the node state to publish.
 #[must_use]
 pub fn word(world: &World) -> Word {
     let status = world.status();
@@ -51,7 +52,7 @@ pub fn word(world: &World) -> Word {
         hash: world.etcd.hash,
         restored_bytes: world.restored_bytes,
         failed: failed(world),
-        invitation: super::learner::invitation(world),
+        invitation: membership::invitation(world),
         past: match (world.state.opened, world.state.ran) {
             (true, _) => Past::Opened,
             (false, true) => Past::Ran,
@@ -85,7 +86,7 @@ fn store(world: &World) -> StoreWord {
     if !world.policy.has_store {
         return StoreWord::None;
     }
-    if let Some(missed) = super::shared::missed(world) {
+    if let Some(missed) = store::unshared_lineage(world) {
         return StoreWord::Differs(missed);
     }
     match world.last_store_view() {
@@ -98,7 +99,7 @@ fn store(world: &World) -> StoreWord {
     }
 }
 
-/// The claim that this node promised to found, or whose end it was to keep, and cannot: it has failed, again and again.
+/// Returns the claim whose restore or final snapshot has repeatedly failed on this node.
 fn failed(world: &World) -> Option<Nonce> {
     let kind = match world.state.phase {
         Phase::Founding => Kind::Restore,
@@ -109,14 +110,13 @@ fn failed(world: &World) -> Option<Nonce> {
     failure.and(world.state.place).map(|place| place.claim)
 }
 
-/// How soon to look at the store again: often while an epoch forms or a cluster is to be born, else
-/// at the pace of the fence.
+/// Returns the store's poll interval: short during a transition, otherwise just enough for fencing.
 #[must_use]
 pub fn look_every(world: &World) -> Duration {
     let settled = world.state.phase == Phase::Member
         && world.serves()
         && world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
-    // Whoever ends a pause tells the others.
+    // A resume is announced through gossip.
     let rests = world.lineage().is_some_and(|lineage| {
         let next = lineage.ending.as_ref().map(|ending| ending.next);
         lineage.state == LineageState::Paused && next == Some(Next::Rest)

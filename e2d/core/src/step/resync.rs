@@ -4,12 +4,12 @@
 //! rejoins as a learner, but only while every other voter is healthy. A fault that the resync does not cure therefore
 //! cannot spread, and the attempt is recorded on disk so that it is not repeated.
 
-use super::disk::abandon;
-use super::{Verdict, restart};
 use crate::action::{Action, StopReason};
-use crate::lifecycle::other_voters;
 use crate::memory::Recall;
 use crate::observe::World;
+use crate::query::health;
+use crate::step::{retire, startup};
+use crate::verdict::Verdict;
 use crate::word::Departure;
 use std::time::Duration;
 
@@ -32,24 +32,24 @@ pub fn obstacle(world: &World) -> Option<&'static str> {
 }
 
 fn others_are_healthy(world: &World) -> bool {
-    let healthy = other_voters(world, |word| !word.crashing && word.departure != Departure::Stopping);
+    let healthy = health::other_voters(world, |word| !word.crashing && word.departure != Departure::Stopping);
     healthy > 0 && healthy + 1 >= world.policy.size
 }
 
 /// Considers a resync instead of another start of etcd.
-pub(super) fn before_start(world: &World) -> Option<Verdict> {
+pub(crate) fn before_start(world: &World) -> Option<Verdict> {
     if !world.crashes.is_looping() || obstacle(world).is_some() {
         return None;
     }
-    let source = restart::reseeded_by(world).ok()??;
+    let source = startup::resync_source(world).ok()??;
     if world.recall.resync != world.node() {
         return Some(record(world, world.node()));
     }
-    Some(abandon(world, format!("{}; resyncing from node {source}", world.crashes)))
+    Some(retire(world, format!("{}; resyncing from node {source}", world.crashes)))
 }
 
 /// Considers restarting a hung etcd, and clears the record of a resync that has worked.
-pub(super) fn while_running(world: &World) -> Option<Verdict> {
+pub(crate) fn while_running(world: &World) -> Option<Verdict> {
     if world.serves() {
         return world.recall.resync.map(|_| record(world, None));
     }

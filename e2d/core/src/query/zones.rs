@@ -14,7 +14,7 @@ const DISCOVERY_WITHIN: Duration = Duration::from_secs(5);
 const BOOT_WITHIN: Duration = Duration::from_mins(1);
 
 /// Returns a reason to wait if discovery lists a zone that would spread `founders` better.
-pub(super) fn pending(world: &World, founders: &[Founder]) -> Option<Reason> {
+pub(crate) fn pending(world: &World, founders: &[Founder]) -> Option<Reason> {
     let covered: BTreeSet<&str> = founders.iter().filter_map(|founder| zone_of(world, founder.node)).collect();
     let (wanted, timeout) = match &world.cloud.zones {
         Some(zones) => (zones.len().min(world.policy.size), BOOT_WITHIN),
@@ -26,7 +26,7 @@ pub(super) fn pending(world: &World, founders: &[Founder]) -> Option<Reason> {
 }
 
 /// Counts the members in the same zone as `node`.
-pub(super) fn neighbours(world: &World, members: &[Member], node: NodeId) -> usize {
+pub(crate) fn neighbours(world: &World, members: &[Member], node: NodeId) -> usize {
     let Some(zone) = zone_of(world, node) else { return members.len() };
     let nodes = members.iter().filter_map(|member| safety::node_of(world, member));
     nodes.filter(|other| zone_of(world, *other) == Some(zone)).count()

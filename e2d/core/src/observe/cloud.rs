@@ -1,0 +1,53 @@
+//! What EC2 last reported about the other instances. [`crate::cloud`] interprets it.
+
+use crate::lineage::LaunchInfo;
+use crate::time::Moment;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+/// The state of an EC2 instance.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum InstanceState {
+    /// `running`.
+    Running,
+    /// `terminated`: the instance can never start again.
+    Terminated,
+    /// Any other state, by EC2's name for it.
+    Other(String),
+}
+
+/// Why an instance is not proved terminated.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Unproved {
+    Listed(InstanceState),
+    Unlisted { since: Moment },
+    NoLaunchInfo,
+    Elsewhere { recorded: LaunchInfo, own: LaunchInfo },
+}
+
+/// What this node knows from EC2.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Cloud {
+    /// The availability zones of the discovered instances; `None` until discovery has succeeded.
+    pub zones: Option<BTreeSet<String>>,
+    pub(crate) unproved: BTreeMap<String, Unproved>,
+    pub(crate) listed_at: Moment,
+    pub(crate) error: Option<String>,
+}
+
+impl Cloud {
+    /// Returns whether gossip fails to reach a member whose instance is running.
+    pub(crate) fn has_unreachable_member(&self) -> bool {
+        self.unproved.values().any(|why| *why == Unproved::Listed(InstanceState::Running))
+    }
+}
+
+impl fmt::Display for InstanceState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Running => "running",
+            Self::Terminated => "terminated",
+            Self::Other(name) => name,
+        })
+    }
+}

@@ -1,0 +1,84 @@
+//! Which node writes backups, and when a snapshot is due.
+
+use crate::id::{NodeId, Revision};
+use crate::observe::{ArchiveSeen, Seen, World};
+use crate::reason::Reason;
+use crate::safety;
+use crate::word::StoreWord;
+use std::time::Duration;
+
+/// How long a store read may miss a new snapshot. A read is timestamped when it ends.
+const SETTLE: Duration = Duration::from_mins(1);
+/// How long the leader may lack store access before another node takes over.
+const TAKEOVER_AFTER: Duration = Duration::from_mins(1);
+
+/// Returns whether this node should take a snapshot now, unless backups are suspended.
+pub(crate) fn is_snapshot_due(world: &World) -> bool {
+    let (true, Some(place)) = (is_writer(world), world.state.place) else { return false };
+    let (Some(view), Some(status)) = (world.store_view(), world.status()) else { return false };
+    // Only the store's current epoch may be backed up (S16).
+    let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
+    if stored != Some((place.lineage, place.claim)) {
+        return false;
+    }
+    // Unverified snapshots do not count; the action verifies them first.
+    let newest = view.taken_of(&place).map(|archive| archive.revision).max();
+    // This process's last snapshot counts while the store lists it or cannot list it yet, unless it failed
+    // verification.
+    let is_of = |archive: &ArchiveSeen, last| archive.is_of(&place) && archive.revision == last && !archive.sealed;
+    let is_shown = |last| view.archives.iter().any(|archive| is_of(archive, last));
+    let is_young = |at| world.store.as_ref().is_none_or(|seen| seen.at.since(at) < SETTLE);
+    // An earlier read is inconclusive, even if it lists the snapshot as unverified.
+    let is_older = |at| world.store.as_ref().is_none_or(|seen| seen.at <= at);
+    let unseen = |last: &Seen<Revision>| is_older(last.at) || (is_young(last.at) && !is_shown(last.value));
+    let last = world.archived.as_ref().filter(|last| newest >= Some(last.value) || unseen(last));
+    let due = match (last, newest) {
+        (Some(last), _) => {
+            let waited = world.now.since(last.at) >= world.policy.archive_interval;
+            waited && status.revision > last.value
+        }
+        (None, None) => true,
+        (None, Some(revision)) => status.revision > revision,
+    };
+    due || has_delta_gap(world, newest.max(last.map(|last| last.value)))
+}
+
+/// Returns whether the deltas restart after the latest snapshot, so that they cannot be restored without a new one.
+pub(crate) fn has_delta_gap(world: &World, newest: Option<Revision>) -> bool {
+    world.record_begins.is_some_and(|begins| newest < Some(begins))
+}
+
+/// Returns why backups are suspended, if the data cannot be trusted.
+pub(crate) fn suspension(world: &World) -> Option<Reason> {
+    match &world.etcd.accord {
+        accord if accord.is_split => Some(Reason::MembersDiffer),
+        accord if accord.alarm && !accord.is_whole => Some(Reason::AlarmRaised),
+        _ => None,
+    }
+}
+
+/// Returns whether backups are enabled and this node writes them.
+pub(crate) fn is_writer(world: &World) -> bool {
+    world.policy.has_store && !world.policy.archive_interval.is_zero() && is_responsible(world)
+}
+
+/// The leader is responsible. If its e2d is down or lacks store access, so is the lowest serving node with access.
+fn is_responsible(world: &World) -> bool {
+    if world.leads() {
+        return true;
+    }
+    let serving = world.words().filter(|(_, word)| word.serves());
+    let mut able = serving.filter(|(_, word)| word.store != StoreWord::Unknown);
+    let lowest = |me: NodeId| able.all(|(node, _)| me < node);
+    let is_wanted = safety::unattended_leader(world).is_some() || leader_lacks_store(world);
+    world.serves() && is_wanted && world.node().is_some_and(lowest)
+}
+
+/// Returns whether the leader persistently reports that it cannot read the store.
+fn leader_lacks_store(world: &World) -> bool {
+    world.visible().any(|(_, peer)| {
+        let reported = peer.word.as_ref().filter(|word| word.store == StoreWord::Unknown);
+        reported.and_then(|word| word.progress).is_some_and(|progress| progress.leads)
+            && world.now.since(peer.store_since) >= TAKEOVER_AFTER
+    })
+}

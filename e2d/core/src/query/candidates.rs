@@ -1,0 +1,94 @@
+//! Selects the initial members of a new epoch.
+
+use crate::id::{LineageId, NodeId};
+use crate::lineage::{Founder, Lineage};
+use crate::memory::Phase;
+use crate::observe::{DataDir, World};
+use crate::query::{loss, node_state, zones};
+use crate::quorum::majority;
+use crate::reason::Reason;
+use crate::word::Word;
+use std::collections::{BTreeMap, VecDeque};
+
+/// The initial members for a bootstrap.
+pub(crate) enum Candidates {
+    /// Exactly N nodes.
+    Complete(Vec<Founder>),
+    /// The bootstrap is blocked.
+    Wait(Reason),
+}
+
+/// Returns N empty nodes, provided that no reachable node has data.
+pub(crate) fn for_bootstrap(world: &World) -> Candidates {
+    let unheard: Vec<NodeId> = world.visible().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
+    if !unheard.is_empty() {
+        return Candidates::Wait(Reason::WordsMissing(unheard));
+    }
+    // The caller has already checked this node's own lineage.
+    let judged = world.lineage().map(|lineage| lineage.lineage);
+    // Without a store, a lineage that a peer remembers may have ended with its disks.
+    let is_over = |id: LineageId| {
+        let copy = world.copies.values().find(|copy| copy.lineage == id).filter(|_| !world.policy.has_store);
+        copy.is_some_and(|copy| loss::all_gone(world, copy).is_ok())
+    };
+    let knows = |word: &Word| {
+        let news = word.known.is_some_and(|known| Some(known.lineage) != judged && !is_over(known.lineage));
+        news || word.has_data || word.phase != Phase::Empty || word.place.is_some()
+    };
+    if let Some((node, _)) = world.words().find(|(_, word)| knows(word)) {
+        return Candidates::Wait(Reason::SomebodyHasData(node));
+    }
+    let chosen = choose(world, |word| word.phase == Phase::Empty);
+    if chosen.len() < world.policy.size {
+        return Candidates::Wait(Reason::NodesMissing { present: chosen.len(), needed: world.policy.size });
+    }
+    if let Some(reason) = zones::pending(world, &chosen) {
+        return Candidates::Wait(reason);
+    }
+    Candidates::Complete(chosen)
+}
+
+/// Chooses up to N `wanted` nodes, including this one, round-robin by zone and then by node ID. Nodes with the same
+/// view choose the same set.
+pub(crate) fn choose(world: &World, wanted: impl Fn(&Word) -> bool) -> Vec<Founder> {
+    let mut zones: BTreeMap<Option<String>, Vec<Founder>> = BTreeMap::new();
+    let own = node_state::word(world);
+    let me = world.node().map(|node| (node, &own));
+    for (node, word) in world.words().chain(me).filter(|(_, word)| wanted(word)) {
+        let founder = Founder { node, name: word.name.clone(), peer_url: word.peer_url.clone() };
+        zones.entry(word.zone.clone()).or_default().push(founder);
+    }
+    let mut queues: Vec<VecDeque<Founder>> = zones
+        .into_values()
+        .map(|mut zone| {
+            zone.sort_by_key(|founder| founder.node);
+            VecDeque::from(zone)
+        })
+        .collect();
+    let mut chosen: Vec<Founder> = Vec::new();
+    while chosen.len() < world.policy.size && queues.iter().any(|queue| !queue.is_empty()) {
+        for queue in &mut queues {
+            let Some(founder) = queue.pop_front() else { continue };
+            let taken = chosen.iter().any(|other| other.peer_url == founder.peer_url);
+            if chosen.len() < world.policy.size && !taken {
+                chosen.push(founder);
+            }
+        }
+    }
+    chosen.sort_by_key(|founder| founder.node);
+    chosen
+}
+
+/// Returns how many nodes a restore needs after its timeout. Members declared lost are not awaited.
+#[must_use]
+pub(crate) fn needed_for_restore(world: &World, lineage: &Lineage) -> usize {
+    let lost = lineage.ending.as_ref().map_or(0, |ending| ending.lost.len());
+    majority(world.policy.size).saturating_sub(lost).max(1)
+}
+
+/// Returns whether this node may be an initial member of a new epoch.
+#[must_use]
+pub(crate) fn is_free(world: &World) -> bool {
+    let empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty);
+    empty || (world.state.phase == Phase::Founding && !world.state.opened)
+}

@@ -1,0 +1,46 @@
+//! Which deltas this node writes between snapshots.
+//!
+//! The node that takes snapshots also writes deltas. Each etcd cluster has its own prefix, so a stale or duplicate
+//! writer is harmless (S16). After a gap, deltas restart at once and a new snapshot is due.
+
+use crate::id::Revision;
+use crate::memory::Place;
+use crate::observe::World;
+use crate::query::backup;
+
+/// A stream of deltas to write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Recording {
+    /// The cluster that they come from.
+    pub place: Place,
+    /// The revision that the store already reaches.
+    pub from: Revision,
+}
+
+/// Returns the deltas that this node should write continuously.
+#[must_use]
+pub fn recording(world: &World) -> Option<Recording> {
+    rest(world).filter(|_| backup::is_writer(world))
+}
+
+/// Returns whether a snapshot connects to the current deltas, so that they can be restored.
+#[must_use]
+pub fn leads_on(world: &World) -> bool {
+    let taken = world.archived.as_ref().map(|last| last.value);
+    rest(world).is_some_and(|recording| !backup::has_delta_gap(world, taken.max(Some(recording.from))))
+}
+
+/// Returns the deltas that any member flushes when it stops, because it may have the latest writes.
+#[must_use]
+pub fn rest(world: &World) -> Option<Recording> {
+    let is_wanted = world.policy.has_store && world.policy.records_changes && backup::suspension(world).is_none();
+    let place = world.state.place.filter(|_| is_wanted)?;
+    // A store outage does not stop the stream; deltas are buffered.
+    let view = &world.store.as_ref()?.value;
+    let is_live = |place: &Place| {
+        let stored = view.lineage.as_ref().map(|(stored, _)| (stored.lineage, stored.claim.nonce));
+        stored == Some((place.lineage, place.claim))
+    };
+    let from = view.taken_of(&place).map(|archive| archive.reaches).max()?;
+    is_live(&place).then_some(Recording { place, from })
+}

@@ -1,0 +1,167 @@
+//! Selects the snapshot and revision to restore (S3, S9, S15).
+//!
+//! An older snapshot replaces a damaged one only if its deltas reach the same revision. Accepting data loss is the
+//! operator's decision.
+
+use crate::action::Kind;
+use crate::ending::{Ending, Next};
+use crate::id::{ArchiveId, Epoch, Revision};
+use crate::lineage::{Lineage, LineageState, Source, is_fenced};
+use crate::observe::{ArchiveSeen, ClosedArchive, DamagedArchive, World};
+use crate::reason::Reason;
+
+/// Attempts to verify a snapshot, about two minutes in total.
+const VERIFY_ATTEMPTS: u32 = 8;
+
+/// Returns the restore point requested for a paused epoch.
+pub(crate) fn requested(lineage: &Lineage) -> Option<(Source, &Ending)> {
+    let ending = lineage.ending.as_ref().filter(|_| lineage.state == LineageState::Paused)?;
+    if let Next::Restore(source) = ending.next { Some((source, ending)) } else { None }
+}
+
+/// Returns the default restore point, with an optional warning for the claim's evidence.
+pub(crate) fn latest(world: &World, lineage: &Lineage) -> Result<(Source, Option<String>), Reason> {
+    let found = newest(world, lineage);
+    if let Some(closed) = unreadable(world, lineage, found.as_ref()) {
+        return Err(Reason::ArchiveClosed(closed.clone()));
+    }
+    if let Some(damaged) = damaged(world, lineage, found.as_ref()) {
+        return Err(data_loss(world, lineage, damaged.id, damaged.epoch, damaged.revision));
+    }
+    let Found { archive, revision, warning, .. } = found.ok_or(Reason::NoArchive)?;
+    let bump = bump(world, lineage, archive.epoch, revision);
+    Ok((Source { archive: archive.id, epoch: archive.epoch, revision, bump }, warning))
+}
+
+/// Returns a snapshot that is newer than all verified ones and should be verified first. Repeated failures skip it.
+pub(crate) fn unverified(world: &World, lineage: &Lineage) -> Option<ArchiveId> {
+    let has_failed = world.failures.get(&Kind::ReadBack).is_some_and(|failure| failure.count >= VERIFY_ATTEMPTS);
+    newest(world, lineage)?.unread.filter(|_| !has_failed)
+}
+
+/// Returns the revision bump: past every known revision, plus the configured bump for each epoch since the snapshot. An
+/// epoch may have served clients and ended without a snapshot (S9).
+#[must_use]
+pub fn bump(world: &World, lineage: &Lineage, taken_in: Epoch, ends: Revision) -> u64 {
+    let epochs = lineage.epoch.next().0.saturating_sub(taken_in.0);
+    let archives = world.store_view().into_iter().flat_map(|view| &view.archives);
+    let ours = archives.filter(|archive| archive.lineage == lineage.lineage);
+    let shown = ours.map(|archive| archive.reaches.max(archive.revision));
+    let newest = shown.chain(world.status().map(|status| status.revision)).max().unwrap_or(ends);
+    let undone = u64::try_from(newest.0.saturating_sub(ends.0)).unwrap_or(0);
+    world.policy.bump.saturating_mul(epochs).saturating_add(undone)
+}
+
+/// Returns `source` if it is not known to be damaged, else an equivalent source.
+///
+/// # Errors
+/// Every other snapshot would lose data.
+pub(crate) fn undamaged(world: &World, lineage: &Lineage, source: Source) -> Result<Source, Reason> {
+    let Some(view) = world.last_store_view() else { return Ok(source) };
+    if !view.damaged.iter().any(|damaged| damaged.id == source.archive) {
+        return Ok(source);
+    }
+    let is_equivalent = |archive: &&ArchiveSeen| {
+        let covers = (archive.revision..=archive.reaches).contains(&source.revision);
+        archive.counts_for(lineage) && archive.epoch == source.epoch && covers
+    };
+    match view.archives.iter().filter(is_equivalent).max_by_key(|archive| (archive.verified, archive.revision)) {
+        Some(older) => Ok(Source { archive: older.id, ..source }),
+        None => Err(data_loss(world, lineage, source.archive, source.epoch, source.revision)),
+    }
+}
+
+/// Describes what is left without the damaged `snapshot`.
+fn data_loss(world: &World, lineage: &Lineage, snapshot: ArchiveId, epoch: Epoch, revision: Revision) -> Reason {
+    let left = furthest(world, lineage);
+    Reason::SnapshotDamaged { snapshot, wanted: (epoch, revision), left }
+}
+
+/// Returns a snapshot newer than `found` that this node cannot open. It blocks the restore, because another node or an
+/// operator may be able to (S3, S15).
+fn unreadable<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -> Option<&'a ClosedArchive> {
+    let closed = world.store_view().into_iter().flat_map(|view| &view.closed);
+    let bounds = bounds(world, lineage);
+    let may_be_ours = closed.filter(|archive| {
+        let is_past = archive.epoch == lineage.epoch || !is_fenced(&bounds, archive.epoch, archive.revision);
+        archive.lineage.is_none_or(|of| of == lineage.lineage) && archive.epoch <= lineage.epoch && is_past
+    });
+    let newest = may_be_ours.max_by_key(|archive| (archive.epoch, archive.revision))?;
+    let is_newer = |found: &Found<'_>| (newest.epoch, newest.revision) > (found.archive.epoch, found.revision);
+    found.is_none_or(is_newer).then_some(newest)
+}
+
+/// Returns a damaged snapshot that held more than `found` reaches.
+fn damaged<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -> Option<&'a DamagedArchive> {
+    let reached = found.map(|found| (found.archive.epoch, found.revision))?;
+    let bounds = bounds(world, lineage);
+    let counted = world.store_view()?.damaged.iter().filter(|archive| {
+        let is_past = archive.epoch == lineage.epoch || !is_fenced(&bounds, archive.epoch, archive.revision);
+        let was_agreed = !archive.sealed || lineage.named().any(|named| named == archive.id);
+        archive.lineage == lineage.lineage && archive.epoch <= lineage.epoch && is_past && was_agreed
+    });
+    let position = |archive: &&DamagedArchive| (archive.epoch, archive.revision);
+    counted.max_by_key(position).filter(|archive| position(archive) > reached)
+}
+
+/// Returns the epoch and revision that the sound backups reach.
+fn furthest(world: &World, lineage: &Lineage) -> Option<(Epoch, Revision)> {
+    newest(world, lineage).map(|found| (found.archive.epoch, found.revision))
+}
+
+/// Returns the last revision of each earlier epoch that is part of this epoch's history.
+fn bounds(world: &World, lineage: &Lineage) -> Vec<(Epoch, Revision)> {
+    let archives = || world.store_view().into_iter().flat_map(|view| &view.archives);
+    lineage.bounds(|id| archives().find(|archive| archive.id == id).map(|archive| archive.revision))
+}
+
+/// A candidate restore point.
+struct Found<'a> {
+    /// The snapshot.
+    archive: &'a ArchiveSeen,
+    /// The revision that its deltas reach.
+    revision: Revision,
+    /// A warning for the claim's evidence.
+    warning: Option<String>,
+    /// A newer snapshot that has not been verified.
+    unread: Option<ArchiveId>,
+}
+
+/// Returns the verified snapshot that reaches furthest, or an unverified one if none is verified (S3, S15).
+///
+/// Backups of an earlier epoch count only up to the point that its successor was restored from, because a fenced node
+/// may have kept writing (S16). Other lineages never count.
+fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Found<'a>> {
+    let bounds = bounds(world, lineage);
+    let usable = |archive: &&ArchiveSeen| {
+        let fenced = archive.epoch < lineage.epoch && is_fenced(&bounds, archive.epoch, archive.revision);
+        archive.counts_for(lineage) && archive.epoch <= lineage.epoch && !fenced
+    };
+    let leads_to = |archive: &ArchiveSeen| {
+        let bound = bounds.iter().find(|(of, _)| *of == archive.epoch && archive.epoch < lineage.epoch);
+        // An epoch's source still reaches its restore point; the store reports reach only for recent snapshots.
+        let began = lineage.sources().any(|source| source.archive == archive.id);
+        bound.map_or(archive.reaches, |(_, last)| if began { *last } else { archive.reaches.min(*last) })
+    };
+    let order = |archive: &&ArchiveSeen| (archive.epoch, leads_to(archive), archive.revision);
+    let archives = || world.store_view().into_iter().flat_map(|view| &view.archives).filter(usable);
+    let newest = archives().max_by_key(order)?;
+    let found = |archive: &'a ArchiveSeen, warning, unread| {
+        Some(Found { archive, revision: leads_to(archive), warning, unread })
+    };
+    match archives().filter(|archive| archive.verified).max_by_key(order) {
+        None => found(
+            newest,
+            Some("using an unverified snapshot, because this lineage has no verified one".to_owned()),
+            None,
+        ),
+        Some(verified) if (verified.epoch, leads_to(verified)) < (newest.epoch, leads_to(newest)) => {
+            let ArchiveSeen { id, epoch, revision, .. } = newest;
+            let warning = format!(
+                "skipped newer snapshot {id} (epoch {epoch}, revision {revision}), which could not be verified"
+            );
+            found(verified, Some(warning), Some(*id))
+        }
+        Some(verified) => found(verified, None, None),
+    }
+}

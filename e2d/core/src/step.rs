@@ -1,0 +1,24 @@
+//! Procedures that decisions share. They build on `query` and return actions or waits.
+
+pub(crate) mod maintenance;
+pub(crate) mod next_epoch;
+pub mod republish;
+pub mod resync;
+pub(crate) mod startup;
+
+use crate::action::Action;
+use crate::memory::{Phase, State};
+use crate::observe::World;
+use crate::verdict::Verdict;
+use std::time::Duration;
+
+/// Returns the delay for the node at `position`, so that usually only the first one acts. Safety does not depend on it.
+pub(crate) fn stagger(position: usize) -> Duration {
+    Duration::from_millis(500) * u32::try_from(position).unwrap_or(u32::MAX)
+}
+
+/// Durably retires this node's ID, which must precede a quarantine. `because` is stored as the explanation.
+pub(crate) fn retire(world: &World, because: String) -> Verdict {
+    let state = State { phase: Phase::Abandoned, because: Some(because), ..world.state.clone() };
+    Verdict::Act(Action::Remember(Box::new(state)))
+}

@@ -1,0 +1,56 @@
+//! Starts a restore by claiming the next epoch in the lineage object.
+
+use crate::action::Action;
+use crate::id::Nonce;
+use crate::lineage::{Claim, ClaimKind, Lineage, Source};
+use crate::observe::{Version, World};
+use crate::query::{candidates, nonces, restore_point, zones};
+use crate::reason::Reason;
+use crate::step::stagger;
+use crate::verdict::Verdict;
+use crate::word::Word;
+
+/// Claims the next epoch once enough nodes are available and it is this node's turn.
+pub(crate) fn claim(
+    world: &World,
+    lineage: &Lineage,
+    replaces: Option<&Version>,
+    source: Source,
+    evidence: Vec<String>,
+) -> Verdict {
+    let founders = candidates::choose(world, Word::is_free);
+    let Some(position) = founders.iter().position(|founder| Some(founder.node) == world.node()) else {
+        return Verdict::Wait(Reason::NoSeat { members: founders.len() });
+    };
+    let steady = world.visible().map(|(_, peer)| peer.steady_since).max().unwrap_or(world.listening_since);
+    let waited = world.now.since(steady.max(world.lineage_since));
+    let size = world.policy.size;
+    let needed =
+        if waited >= world.policy.restore_patience { candidates::needed_for_restore(world, lineage) } else { size };
+    if founders.len() < needed {
+        return Verdict::Wait(Reason::NodesMissing { present: founders.len(), needed });
+    }
+    if let Some(reason) = zones::pending(world, &founders) {
+        return Verdict::Wait(reason);
+    }
+    if waited < stagger(position) {
+        return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
+    }
+    if restore_point::requested(lineage).is_none()
+        && let Some(archive) = restore_point::unverified(world, lineage)
+    {
+        return Verdict::Act(Action::ReadBack { archive });
+    }
+    let (nonce, random) = nonces(world);
+    let claim = Claim {
+        nonce: Nonce(random),
+        by: founders[position].node,
+        kind: ClaimKind::Restore,
+        founders,
+        source: Some(source),
+        evidence,
+        adopted: None,
+    };
+    let next = lineage.succeed(Nonce(nonce), claim);
+    Verdict::Act(Action::WriteLineage { replaces: replaces.cloned(), lineage: Box::new(next) })
+}
