@@ -1,8 +1,7 @@
-//! Runs the program `e2d` as an operator does, and looks at its exit code and both of its outputs.
+//! Runs the `e2d` binary and captures its exit code, stdout and stderr.
 //!
-//! The program is the one that `E2D_TEST_BIN` names, or else the one that `cargo build -p e2d` gives, which
-//! is asked for once, so that no test ever judges an old build. Nothing of the surroundings reaches the
-//! program: no variable, and a working folder of the caller's choice.
+//! The binary is `E2D_TEST_BIN`, or else is built once with `cargo build -p e2d`, so that it is never stale. It runs
+//! with an empty environment, in the directory that the test chooses.
 
 use assert_cmd::Command;
 use std::ffi::{OsStr, OsString};
@@ -21,6 +20,18 @@ pub struct Ended {
 }
 
 impl Ended {
+    /// Returns whether the command exited with `exit` and reported this reason code.
+    #[must_use]
+    pub fn failed(&self, exit: i32, reason: &str) -> bool {
+        self.code == exit && self.stderr.lines().any(|line| line.starts_with(&format!("error: {reason}: ")))
+    }
+
+    /// Returns stdout with wrapped table rows joined.
+    #[must_use]
+    pub fn rows(&self) -> String {
+        self.stdout.replace("\n    ", " ")
+    }
+
     /// All three, for a snapshot. The folder `scratch` is written as `[FOLDER]`.
     #[must_use]
     pub fn shown(&self, scratch: &Path) -> String {

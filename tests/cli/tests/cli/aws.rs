@@ -18,7 +18,7 @@ fn the_policy_grants_only_what_the_configuration_uses() {
     assert_eq!(least[0]["Resource"], json!(["arn:aws:s3:::backups/prod/*"]));
     assert_eq!(least[1]["Action"], json!(["s3:ListBucket", "s3:GetLifecycleConfiguration"]));
     assert_eq!((&least[2]["Action"], &least[3]), (&json!(["ec2:DescribeInstances"]), &Value::Null));
-    assert_eq!(e2d(&["generate", "iam-policy"]).code, 78);
+    assert!(e2d(&["generate", "iam-policy"]).failed(78, "AwsNotConfigured"));
 }
 
 #[test]
@@ -42,7 +42,7 @@ fn doctor_gives_a_fix_for_each_failure_and_leaves_nothing_behind() {
     let directory = scratch();
     let line = "doctor -o json --peer-discovery aws-autoscaling-group --snapshot-url file:///nonexistent/ --snapshot-key-file absent";
     let ended = Run::new(directory.path(), line.split(' ')).variable("AWS_EC2_METADATA_DISABLED", "true").end();
-    assert_eq!(ended.code, 1, "{ended:?}");
+    assert!(ended.failed(1, "ChecksFailed"), "{ended:?}");
     let report: Value = serde_json::from_str(&ended.stdout).unwrap();
     let failed = report["checks"]
         .as_array()

@@ -1,4 +1,4 @@
-//! `e2d snapshot list`, `show`, `verify`, `export` and `rewrap`, with no daemon anywhere.
+//! `e2d snapshot` without a daemon.
 
 use crate::restores::lineage;
 use crate::scratch;
@@ -61,8 +61,10 @@ fn a_list_leaves_nothing_out() {
 
     let ended = e2d(folder.path(), &shelf, &["list"]);
     assert_eq!((ended.code, ended.stderr.as_str()), (0, ""), "{ended:#?}");
-    let line =
-        |part: &str| ended.stdout.lines().find(|line| line.contains(part)).unwrap_or_else(|| panic!("{ended:#?}"));
+    // Only an unbreakable path may exceed the width.
+    assert!(ended.stdout.lines().all(|line| line.len() <= 120 || !line.trim().contains(' ')), "{ended:#?}");
+    let rows = ended.rows();
+    let line = |part: &str| rows.lines().find(|line| line.contains(part)).unwrap_or_else(|| panic!("{ended:#?}"));
     assert!(line(&short(&good)).ends_with("  verified"), "{ended:#?}");
     assert!(line(&short(&unread)).ends_with("  not verified"), "{ended:#?}");
     assert!(line(&short(&damaged)).contains("damaged: "), "{ended:#?}");
@@ -70,10 +72,10 @@ fn a_list_leaves_nothing_out() {
     assert!(line("format 9").contains("unreadable"), "{ended:#?}");
     assert!(line(&closed.name().key(Part::Manifest).to_string()).contains("unreadable: "), "{ended:#?}");
     assert!(line(&short(&hidden)).contains("not verified: file://"), "{ended:#?}");
-    assert!(line(&short(&hidden)).contains(".check: not as a store should be"), "{ended:#?}");
+    assert!(line(&short(&hidden)).contains(".check: unexpected response or content"), "{ended:#?}");
     assert!(line(&garbled.name().to_string()).starts_with('-'), "{ended:#?}");
-    assert!(line("of the program before").contains("etcd.snapshot.LATEST"), "{ended:#?}");
-    assert!(line("not an archive").contains("archives/stranger"), "{ended:#?}");
+    assert!(line("Go e2d backup").contains("etcd.snapshot.LATEST"), "{ended:#?}");
+    assert!(line("unknown object").contains("archives/stranger"), "{ended:#?}");
 
     let listed = json(folder.path(), &shelf, &["list"]);
     let states: Vec<&str> = listed.as_array().unwrap().iter().map(|row| row["state"].as_str().unwrap()).collect();
@@ -101,19 +103,20 @@ fn a_name_fits_one_archive_or_the_candidates_are_said() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let ended = e2d(folder.path(), &shelf, &["show"]);
-    assert!(ended.code == 1 && ended.stderr.contains("no archive in"), "{ended:#?}");
+    assert!(ended.failed(1, "NoVerifiedSnapshot") && ended.stderr.contains("e2d snapshot save"), "{ended:#?}");
     let archive = shelf.write(LINEAGE, 1, 1);
     let ended = e2d(folder.path(), &shelf, &["export", "newest", "--to", "out.db"]);
-    assert!(ended.code == 1 && ended.stderr.contains("known to be good"), "{ended:#?}");
+    assert!(ended.failed(1, "NoVerifiedSnapshot"), "{ended:#?}");
     shelf.verify(&archive);
     for verb in [&["show", "000000"][..], &["verify", "000000"], &["export", "000000", "--to", "out.db"]] {
         let ended = e2d(folder.path(), &shelf, verb);
         assert_eq!((ended.code, ended.stdout.as_str()), (1, ""), "{ended:#?}");
+        assert!(ended.failed(1, "SnapshotNotFound"), "{ended:#?}");
         assert!(ended.stderr.contains("begins with 000000") && ended.stderr.contains(&short(&archive)), "{ended:#?}");
     }
     let other = shelf.write(LineageId(7), 1, 2);
     let ended = e2d(folder.path(), &shelf, &["show"]);
-    assert!(ended.code == 1 && ended.stderr.contains("archives of 2 clusters"), "{ended:#?}");
+    assert!(ended.failed(1, "SnapshotAmbiguous") && ended.stderr.contains("2 clusters"), "{ended:#?}");
     assert!(ended.stderr.contains(&short(&other)), "{ended:#?}");
     assert_eq!(names(folder.path()), ["store"]);
 }
@@ -125,7 +128,10 @@ fn a_spoilt_archive_is_found_and_recorded_on_a_node() {
     let shelf = Shelf::new(folder.path());
     let archive = shelf.write(LINEAGE, 1, 1);
     let ended = e2d(folder.path(), &shelf, &["verify"]);
-    assert!(ended.code == 0 && ended.stdout.contains("sound, ") && ended.stdout.contains("revision 14"), "{ended:#?}");
+    assert!(
+        ended.code == 0 && ended.stdout.contains("  verified: ") && ended.stdout.contains("revision 14"),
+        "{ended:#?}"
+    );
     assert!(ended.stderr.contains("not recorded"), "{ended:#?}");
     assert_eq!(json(folder.path(), &shelf, &["list"])[0]["state"], "not verified");
 
@@ -138,10 +144,10 @@ fn a_spoilt_archive_is_found_and_recorded_on_a_node() {
 
     shelf.spoil(&archive);
     let ended = e2d(folder.path(), &shelf, &["verify", &short(&archive)]);
-    assert!(ended.code == 1 && ended.stdout.contains("damaged: "), "{ended:#?}");
+    assert!(ended.failed(1, "SnapshotDamaged") && ended.stdout.contains("damaged: "), "{ended:#?}");
     assert_eq!(json(folder.path(), &shelf, &["list"])[0]["state"], "damaged");
     let ended = e2d(folder.path(), &shelf, &["export", &short(&archive), "--to", "out.db"]);
-    assert!(ended.code == 1 && ended.stderr.contains("is damaged"), "{ended:#?}");
+    assert!(ended.failed(1, "SnapshotDamaged"), "{ended:#?}");
     assert_eq!(names(&folder.path().join("data/e2d")), ["identity"], "the scratch file is gone");
 }
 
@@ -160,8 +166,8 @@ fn a_backup_is_restored_for_practice_without_a_cluster() {
         run.variable("E2D_ETCD_BIN_DIR", &programs).variable("TMPDIR", temporary.to_str().unwrap()).end()
     };
     let ended = drill(&[]);
-    assert!(ended.code == 0 && ended.stdout.contains("restored for practice to revision 14 in "), "{ended:#?}");
-    assert!(ended.stdout.contains("compared with no cluster: no etcd runs beside it"), "{ended:#?}");
+    assert!(ended.code == 0 && ended.stdout.contains("restore drill reached revision 14 in "), "{ended:#?}");
+    assert!(ended.stdout.contains("not compared with a cluster: no local etcd"), "{ended:#?}");
     let told: Value = serde_json::from_str(&drill(&["--output", "json"]).stdout).unwrap();
     assert!(told["drill"]["result"] == "equal" && told["drill"]["uncompared"].is_string(), "{told:#}");
     assert!(json(folder.path(), &shelf, &["show"])["check"]["drill"].is_null(), "it is as due as it was");
@@ -182,7 +188,7 @@ fn an_export_is_whole_or_absent_and_overwrites_nothing() {
 
     fs::write(&to, "mine").unwrap();
     let ended = e2d(folder.path(), &shelf, &["export", "newest", "--to", "out.db"]);
-    assert!(ended.code == 1 && ended.stderr.contains("never overwritten"), "{ended:#?}");
+    assert!(ended.failed(1, "DestinationExists"), "{ended:#?}");
     assert_eq!(fs::read(&to).unwrap(), b"mine");
     std::os::unix::fs::symlink("nowhere", folder.path().join("link.db")).unwrap();
     assert_eq!(e2d(folder.path(), &shelf, &["export", "newest", "--to", "link.db"]).code, 1);
@@ -193,7 +199,7 @@ fn an_export_is_whole_or_absent_and_overwrites_nothing() {
     for target in ["new.db", "no/such/folder/new.db"] {
         let ended = e2d(folder.path(), &shelf, &["export", "newest", "--to", target]);
         assert_eq!((ended.code, ended.stdout.as_str()), (1, ""), "{ended:#?}");
-        assert!(ended.stderr.contains("could not be exported"), "{ended:#?}");
+        assert!(ended.failed(1, "ExportFailed"), "{ended:#?}");
     }
     assert_eq!(names(folder.path()), ["out.db", "store"]);
 }
@@ -226,15 +232,15 @@ fn etcd_s_own_tools_accept_an_export() -> anyhow::Result<()> {
 fn a_store_that_is_not_there_is_not_empty() {
     let folder = scratch();
     let none = Run::new(folder.path(), ["snapshot", "list", "--snapshot-url", "none"]).end();
-    assert!(none.code == 78 && none.stderr.contains("no store of backups is configured"), "{none:#?}");
+    assert!(none.failed(78, "StoreNotConfigured"), "{none:#?}");
     let gone = Run::new(folder.path(), ["snapshot", "list", "--snapshot-url", "file://gone/"]).end();
-    assert_eq!((gone.code, gone.stdout.as_str()), (75, ""), "{gone:#?}");
+    assert!(gone.failed(75, "StoreUnreachable") && gone.stdout.is_empty(), "{gone:#?}");
     assert!(!folder.path().join("gone").exists());
     fs::write(folder.path().join("file"), "").unwrap();
     let file = Run::new(folder.path(), ["snapshot", "list", "--snapshot-url", "file://file/"]).end();
     assert!(file.code != 0 && file.stdout.is_empty(), "{file:#?}");
     let wrong = Run::new(folder.path(), ["snapshot", "list", "--snapshot-url", "s3://b/p/"]).end();
-    assert!(wrong.code == 78 && wrong.stderr.contains("snapshot-url = \"s3://b/p/\""), "{wrong:#?}");
+    assert!(wrong.failed(78, "ConfigInvalid") && wrong.stderr.contains("snapshot-url = \"s3://b/p/\""), "{wrong:#?}");
 }
 
 /// S15 S22: the keys of all archives get another master key; which one lacks its former key is said, and that it is needed still.
@@ -261,10 +267,15 @@ fn a_master_key_is_replaced() {
     };
     let told = "1 keys wrapped by file-";
     let half = rewrap(&[30, 20]);
-    assert!(half.code == 1 && half.stdout.starts_with(told) && half.stderr.contains("which is not given"), "{half:#?}");
+    assert!(
+        half.failed(1, "RewrapIncomplete")
+            && half.stdout.starts_with(told)
+            && half.stderr.contains("which is not configured"),
+        "{half:#?}"
+    );
     let whole = rewrap(&[30, 10]);
     assert!(whole.code == 0 && whole.stdout.starts_with(told), "{whole:#?}");
-    assert!(whole.stdout.ends_with(", 1 were before, 1 archives are not encrypted\n"), "{whole:#?}");
+    assert!(whole.stdout.ends_with(", 1 already current, 1 snapshots not encrypted\n"), "{whole:#?}");
     let passphrase = folder.path().join("passphrase");
     fs::write(&passphrase, "correct horse battery staple\n").unwrap();
     fs::set_permissions(&passphrase, fs::Permissions::from_mode(0o600)).unwrap();
@@ -272,9 +283,12 @@ fn a_master_key_is_replaced() {
     let same = e2d(folder.path(), &shelf, &both);
     assert!(same.stdout.starts_with("0 keys wrapped by file-"), "{same:#?}");
     let other = e2d(folder.path(), &shelf, &[&both[..], &["--snapshot-encryption", "passphrase"]].concat());
-    assert!(other.code == 0 && other.stdout.starts_with("2 keys wrapped by passphrase, 0 were before"), "{other:#?}");
+    assert!(
+        other.code == 0 && other.stdout.starts_with("2 keys wrapped by passphrase, 0 already current"),
+        "{other:#?}"
+    );
     let none = e2d(folder.path(), &shelf, &["rewrap"]);
-    assert!(none.code == 78 && none.stderr.contains("--snapshot-key-file new.key,former.key"), "{none:#?}");
+    assert!(none.failed(78, "MasterKeyRequired") && none.stderr.contains("new.key,old.key"), "{none:#?}");
 }
 
 /// S14: what may go is shown, and goes when that is said; without a lineage nobody can tell.
@@ -284,12 +298,12 @@ fn backups_are_pruned_when_that_is_said() {
     let shelf = Shelf::new(folder.path());
     let archives: Vec<_> = (1..=5).map(|epoch| shelf.verified(epoch, 1)).collect();
     let ended = e2d(folder.path(), &shelf, &["prune"]);
-    assert!(ended.code == 1 && ended.stderr.contains("holds no lineage"), "{ended:#?}");
+    assert!(ended.failed(1, "LineageMissing"), "{ended:#?}");
     let lineage = Lineage { epoch: Epoch(5), ..lineage(LineageState::Live) };
     fs::write(shelf.folder.join("lineage"), lineage.encode("")).unwrap();
     let words = ["prune", "--snapshot-retention-time", "1s"];
     let shown = e2d(folder.path(), &shelf, &words);
-    assert!(shown.code == 1 && shown.stderr.contains("nothing was deleted"), "{shown:#?}");
+    assert!(shown.failed(1, "ConfirmationRequired"), "{shown:#?}");
     let dry = e2d(folder.path(), &shelf, &[&words[..], &["--dry-run"]].concat());
     assert_eq!((dry.code, &dry.stdout), (0, &shown.stdout));
     assert_eq!(json(folder.path(), &shelf, &["list"]).as_array().unwrap().len(), archives.len());

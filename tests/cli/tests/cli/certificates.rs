@@ -1,4 +1,4 @@
-//! `e2d pki`, from an authority to certificates that can be looked at.
+//! `e2d pki`: CA creation, issuance, renewal, verification and secrets backups.
 
 use crate::scratch;
 use e2d_tests_cli::{Ended, Run};
@@ -16,7 +16,7 @@ fn from_an_authority_to_certificates() {
     let path = folder.path();
     let init = pki(path, &["init", "--key-type", "ecdsa"]);
     assert_eq!((init.code, init.stderr.as_str()), (0, ""));
-    assert_eq!(init.stdout, "FILE    WHAT\nca.key  made\nca.crt  made\n");
+    assert_eq!(init.stdout, "FILE    RESULT\nca.key  created\nca.crt  created\n");
     let gencerts = [
         "gencerts",
         "--hosts",
@@ -30,7 +30,7 @@ fn from_an_authority_to_certificates() {
     ];
     let made = pki(path, &gencerts);
     assert_eq!((made.code, made.stderr.as_str()), (0, ""));
-    assert_eq!(made.stdout.matches(" made ").count(), 3, "{}", made.stdout);
+    assert_eq!(made.stdout.matches("  issued  ").count(), 3, "{}", made.stdout);
     for stem in ["server", "peer", "client"] {
         let rights =
             |kind: &str| fs::metadata(path.join(format!("out/{stem}.{kind}"))).unwrap().permissions().mode() & 0o777;
@@ -66,7 +66,7 @@ fn what_is_not_due_is_kept() {
     assert_eq!((kept.code, kept.stdout.matches("  kept  ").count()), (0, 3), "{kept:#?}");
     fs::remove_file(path.join("ca.key")).unwrap();
     let alone = pki(path, &["renew"]);
-    assert_eq!((alone.code, alone.stdout.matches("  left alone  ").count()), (0, 3), "{alone:#?}");
+    assert_eq!((alone.code, alone.stdout.matches("  skipped  ").count()), (0, 3), "{alone:#?}");
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn a_certificate_of_ones_own() {
     let server = ["gateway", "--common-name", "gateway", "--hosts", "10.0.0.1", "--client"];
     for arguments in [&client[..], &server[..]] {
         let made = issue(arguments);
-        assert_eq!((made.code, made.stdout.matches("  made  ").count()), (0, 1), "{made:#?}");
+        assert_eq!((made.code, made.stdout.matches("  issued  ").count()), (0, 1), "{made:#?}");
         assert_eq!(issue(arguments).stdout.matches("  kept  ").count(), 1);
     }
     let inspected = pki(path, &["inspect"]).stdout;
@@ -134,7 +134,10 @@ fn a_secret_is_no_place_for_a_certificate() {
     let before = ["ca.key", "ca.crt", "backup.key", "other.key", "signer.key"].map(text);
     for name in ["ca", "backup", "other", "signer"] {
         let ended = pki(path, &["issue", name, "--common-name", "x", "--key-type", "ecdsa"]);
-        assert!(ended.code == 1 && ended.stdout.contains("  not made  left alone: "), "{ended:#?}");
+        assert!(
+            ended.failed(1, "CertificateIssueFailed") && ended.stdout.contains("  not issued  skipped: "),
+            "{ended:#?}"
+        );
     }
     for name in ["", "out/x", "../x", ".x"] {
         assert_eq!(pki(path, &["issue", name, "--common-name", "x"]).code, 2, "{name:?}");
@@ -155,11 +158,7 @@ fn certificates_of_a_node_stay_what_they_are() {
     let again = gencerts(&["--hosts", "10.0.0.1"]);
     assert_eq!((again.code, again.stdout.matches("  kept  ").count()), (0, 3), "{again:#?}");
     let moved = gencerts(&["--hosts", "10.0.0.2"]);
-    assert_eq!(
-        (moved.code, moved.stdout.matches("of the former one, its hosts are others").count()),
-        (0, 2),
-        "{moved:#?}"
-    );
+    assert_eq!((moved.code, moved.rows().matches("previous certificate: SANs changed").count()), (0, 2), "{moved:#?}");
 }
 
 /// Nothing is said of a folder only if there was something in it that is well.
@@ -169,7 +168,7 @@ fn what_was_not_seen_is_not_called_good() {
     let path = folder.path();
     let verify = |name: &str| pki(path, &["verify", name]);
     fs::create_dir_all(path.join("own/empty")).unwrap();
-    for (name, why) in [("nowhere", "does not exist"), ("own", "neither a certificate nor a key")] {
+    for (name, why) in [("nowhere", "does not exist"), ("own", "error: CertificateNotFound: ")] {
         let ended = verify(name);
         assert!(ended.code == 1 && format!("{}{}", ended.stdout, ended.stderr).contains(why), "{ended:#?}");
     }
@@ -185,7 +184,10 @@ fn what_was_not_seen_is_not_called_good() {
     fs::copy(path.join("ca.key"), path.join("own/ca.key")).unwrap();
     for name in ["own", "links"] {
         let ended = verify(name);
-        assert!(ended.code == 1 && ended.stdout.contains("ca.key is not its key"), "{ended:#?}");
+        assert!(
+            ended.failed(1, "CertificateCheckFailed") && ended.rows().contains("ca.key does not match"),
+            "{ended:#?}"
+        );
     }
 }
 
@@ -228,11 +230,11 @@ fn secrets_are_kept_beside_the_backups() {
     insta::assert_snapshot!("pki_backup_in_clear", secrets("backup", "here", &[]).shown(path));
     insta::assert_snapshot!("pki_restore_nothing", secrets("restore", "there", &key).shown(path));
     let kept = secrets("backup", "here", &key);
-    assert!(kept.code == 0 && kept.stdout.starts_with("10 secrets kept in file://"), "{kept:#?}");
-    assert!(secrets("backup", "here", &key).stdout.ends_with("holds them already\n"));
+    assert!(kept.code == 0 && kept.stdout.starts_with("10 secrets saved to file://"), "{kept:#?}");
+    assert!(secrets("backup", "here", &key).stdout.ends_with("is up to date\n"));
 
     let other = secrets("restore", "there", &["--snapshot-key-file", "other.key"]);
-    assert!(other.code == 1 && other.stderr.contains("wrapped by the master key file-"), "{other:#?}");
+    assert!(other.failed(1, "SecretsUnreadable") && other.stderr.contains("master key file-"), "{other:#?}");
     let rewrapped =
         Run::new(path, ["snapshot", "rewrap", "--snapshot-url", &store, "--snapshot-key-file", "other.key,backup.key"])
             .end();
@@ -267,7 +269,7 @@ fn secrets_are_kept_beside_the_backups() {
     fs::remove_file(path.join("there/pki/ca.key")).unwrap();
     let stranger = secrets("restore", "there", &key);
     assert!(
-        stranger.code == 1 && stranger.stderr.contains("pki/ca.key does not belong to pki/ca.crt"),
+        stranger.failed(1, "SecretsMismatch") && stranger.stderr.contains("pki/ca.key does not match pki/ca.crt"),
         "{stranger:#?}"
     );
     assert!(!path.join("there/pki/ca.key").exists());

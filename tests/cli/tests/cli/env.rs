@@ -1,4 +1,4 @@
-//! `e2d env`, while no daemon runs.
+//! `e2d env` without a daemon.
 
 use crate::scratch;
 use e2d_tests_cli::Run;
@@ -50,10 +50,11 @@ fn what_is_missing_for_certificates_is_said_and_nothing_is_printed() {
     let folder = scratch();
     let ended = Run::new(folder.path(), ["env"]).variable("E2D_CA_CERT", "ca.crt").end();
     assert_eq!((ended.code, ended.stdout.as_str()), (78, ""));
+    assert!(ended.failed(78, "ClientCertificateMissing"), "{ended:#?}");
     assert!(ended.stderr.contains("server-cert") && ended.stderr.contains("hint: "), "{ended:#?}");
     fs::create_dir_all(folder.path().join("data/e2d")).unwrap();
     fs::write(folder.path().join("data/e2d/seen"), "{\"format\":9}").unwrap();
     let ended = Run::new(folder.path(), ["env"]).end();
     assert_eq!((ended.code, ended.stdout.as_str()), (78, ""));
-    assert!(ended.stderr.contains("data/e2d/seen cannot be used"), "{ended:#?}");
+    assert!(ended.failed(78, "StateFileUnreadable") && ended.stderr.contains("data/e2d/seen"), "{ended:#?}");
 }

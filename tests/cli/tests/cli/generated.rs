@@ -1,4 +1,4 @@
-//! What is made from the table of keys and from the verbs.
+//! Generated reference pages, man pages and the sample configuration.
 
 use crate::{keys, scratch, strings, verbs};
 use e2d_tests_cli::Run;
@@ -12,7 +12,7 @@ fn reference(name: &str) -> String {
 
 #[test]
 fn the_repository_has_what_is_generated() {
-    for (verb, name) in [("reference", "configuration.md"), ("config", "e2d.toml")] {
+    for (verb, name) in [("reference", "configuration.md"), ("config", "e2d.toml"), ("cli", "e2d.md")] {
         let ended = crate::e2d(&["generate", verb]);
         assert_eq!((ended.code, ended.stderr.as_str()), (0, ""));
         let update = format!("out of date: cargo run -p e2d -- generate {verb} > docs/reference/{name}");
@@ -29,6 +29,15 @@ fn the_page_names_every_key_flag_and_variable() {
         assert!(strings(&key["flags"]).iter().all(|flag| page.contains(&format!("`--{flag}"))), "{name}");
         assert!(strings(&key["variables"]).iter().all(|variable| page.contains(&format!("`{variable}`"))), "{name}");
     }
+}
+
+#[test]
+fn the_command_reference_covers_every_command_and_links_to_the_flags_of_run() {
+    let page = crate::e2d(&["generate", "cli"]).stdout;
+    for command in verbs(scratch().path()) {
+        assert!(page.contains(&format!("## e2d {}\n", command.join(" "))), "{command:?}");
+    }
+    assert!(page.contains("(configuration.md)") && !page.contains("--etcd-quota-bytes"));
 }
 
 /// The generated file is a good one: the only complaint is about the flag that keeps it from running.

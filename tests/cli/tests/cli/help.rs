@@ -1,4 +1,4 @@
-//! What the program says about itself.
+//! Help, version, completions and usage errors.
 
 use crate::{e2d, scratch, verbs};
 use e2d_tests_cli::Run;

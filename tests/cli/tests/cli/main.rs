@@ -1,4 +1,4 @@
-//! The command line as an operator sees it.
+//! CLI tests that need no daemon.
 #![cfg(test)]
 
 mod aws;

@@ -1,7 +1,7 @@
-//! Flag, variable, file, default: which one counts.
+//! Precedence of flags, environment variables, the file and defaults.
 //!
-//! Each of them gets a value that is wrong in its own way; the one that is complained about is the one
-//! that counts. `STOP` is wrong besides, so that no run ever becomes a daemon.
+//! Each source gets a different invalid value, so the error shows which one won. `STOP` is an additional invalid flag
+//! that keeps the daemon from starting.
 
 use crate::scratch;
 use e2d_tests_cli::{Ended, Run};
@@ -29,7 +29,7 @@ fn blamed(ended: &Ended) -> Option<&str> {
     ended
         .stderr
         .lines()
-        .find_map(|line| line.strip_prefix("error: name = ")?.split_once(" (")?.1.split_once(')'))
+        .find_map(|line| line.strip_prefix("error: ConfigInvalid: name = ")?.split_once(" (")?.1.split_once(')'))
         .map(|p| p.0)
 }
 
@@ -110,7 +110,8 @@ fn an_unknown_variable_is_warned_about() {
     let lines: Vec<&str> = ended.stderr.lines().collect();
     let line: serde_json::Value = serde_json::from_str(lines[0]).unwrap();
     assert_eq!((line["level"].as_str(), line["hint"].as_str()), (Some("WARN"), Some("did you mean E2D_SNAPSHOT_URL?")));
-    assert!(lines[1].starts_with("error: host = 10.0.0.1"), "{ended:#?}");
+    assert_eq!(line["reason"], "ConfigWarning");
+    assert!(lines[1].starts_with("error: ConfigInvalid: host = 10.0.0.1"), "{ended:#?}");
     let ended = Run::new(folder.path(), arguments).variable("E2D_LOG_FORMAT", "text").variable("E2D_X", "y").end();
     assert!(ended.stderr.contains(" WARN ") && !ended.stderr.contains('\u{1b}'), "{ended:#?}");
 }

@@ -1,4 +1,4 @@
-//! `e2d restore`, with no daemon anywhere. That etcd serves what was restored is shown by `netns`.
+//! `e2d restore` without a daemon. The `netns` tests check that etcd serves the restored data.
 
 use crate::scratch;
 use crate::shelf::{LINEAGE, Shelf, short};
@@ -33,7 +33,7 @@ fn nothing_is_restored_without_yes() {
     let archive = shelf.verified(1, 1);
     let into = folder.path().join("into");
     let ended = restore(folder.path(), &shelf, &["--into", "into"]);
-    assert!(ended.code == 1 && ended.stderr.contains("nothing was restored"), "{ended:#?}");
+    assert!(ended.failed(1, "ConfirmationRequired"), "{ended:#?}");
     let dry = restore(folder.path(), &shelf, &["--into", "into", "--dry-run"]);
     assert_eq!((dry.code, dry.stderr.as_str(), &dry.stdout), (0, "", &ended.stdout), "{dry:#?}");
     assert!(dry.stdout.contains(&archive.id.to_string()) && dry.stdout.contains("1000000014"), "{dry:#?}");
@@ -52,11 +52,11 @@ fn a_folder_that_is_not_empty_is_left_alone() {
     fs::set_permissions(&into, fs::Permissions::from_mode(0o755)).unwrap();
     fs::write(into.join("mine"), "mine").unwrap();
     let ended = restore(folder.path(), &shelf, &["--into", "into", "--yes"]);
-    assert!(ended.code == 1 && ended.stderr.contains("it holds mine"), "{ended:#?}");
+    assert!(ended.failed(1, "DestinationExists") && ended.stderr.contains("contains mine"), "{ended:#?}");
     assert_eq!(fs::read_dir(&into).unwrap().count(), 1);
     assert_eq!(fs::metadata(&into).unwrap().permissions().mode() & 0o777, 0o755, "its rights were changed");
     let ended = restore(folder.path(), &shelf, &["--into", "into/mine", "--yes"]);
-    assert!(ended.code == 1 && ended.stderr.contains("cannot be looked into"), "{ended:#?}");
+    assert!(ended.failed(1, "RestoreFailed") && ended.stderr.contains("cannot read directory"), "{ended:#?}");
 }
 
 /// S9: a restore is of the archive that was asked for, above its revision, and its folder is private.
@@ -93,24 +93,24 @@ fn without_an_archive_there_is_no_restore() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let archive = shelf.verified(1, 1);
-    for (arguments, said) in [
-        (&["--revision", "13"][..], "holds revision 13 or an earlier one"),
-        (&["--at", "2026-11-22T09:00:00Z"], "was taken at 2026-11-22T09:00:00Z or earlier"),
-        (&["--at", "2999-01-01T00:00:00Z"], "is yet to come"),
-        (&["000000"], "begins with 000000"),
+    for (arguments, reason, said) in [
+        (&["--revision", "13"][..], "RestorePointUnavailable", "before revision 13"),
+        (&["--at", "2026-11-22T09:00:00Z"], "RestorePointUnavailable", "before 2026-11-22T09:00:00Z"),
+        (&["--at", "2999-01-01T00:00:00Z"], "RestorePointUnavailable", "in the future"),
+        (&["000000"], "SnapshotNotFound", "begins with 000000"),
     ] {
         let ended = restore(folder.path(), &shelf, &[arguments, &["--into", "a", "--yes"]].concat());
-        assert_eq!((ended.code, ended.stdout.as_str()), (1, ""), "{ended:#?}");
+        assert!(ended.failed(1, reason) && ended.stdout.is_empty(), "{ended:#?}");
         assert!(ended.stderr.contains(said) && ended.stderr.contains("hint: "), "{ended:#?}");
     }
     // Spoilt since it was read back: found before a server could start on it.
     shelf.spoil(&archive);
     let ended = restore(folder.path(), &shelf, &["--into", "a", "--yes"]);
-    assert!(ended.code == 1 && ended.stderr.contains("could not be brought back"), "{ended:#?}");
+    assert!(ended.failed(1, "RestoreFailed") && ended.stderr.contains("failed to download"), "{ended:#?}");
     assert!(!folder.path().join("a").exists(), "something was left behind");
     let none = Run::new(folder.path(), ["restore", "--into", "a", "--yes"]);
     let none = none.variable("E2D_SNAPSHOT_URL", shelf.url()).variable("PATH", "/nowhere").end();
-    assert!(none.code == 78 && none.stderr.contains("etcd"), "{none:#?}");
+    assert!(none.failed(78, "RestoreToolUnavailable"), "{none:#?}");
 }
 
 pub(crate) fn lineage(state: LineageState) -> Lineage {
@@ -162,7 +162,7 @@ fn an_instant_that_was_given_up_is_found() {
     now.claim.source = Some(Source { archive: began, epoch: Epoch(1), revision: Revision(13), bump: 1 });
     fs::write(shelf.folder.join("lineage"), now.encode("")).unwrap();
     let ended = restore(folder.path(), &shelf, &["--into", "a", "--dry-run"]);
-    assert!(ended.code == 1 && ended.stderr.contains("in an epoch that had ended"), "{ended:#?}");
+    assert!(ended.failed(1, "NoVerifiedSnapshot") && ended.stderr.contains("taken in a fenced epoch"), "{ended:#?}");
     for then in [["--at", "2026-11-22T10:00:00Z"], ["--revision", "14"]] {
         let arguments = [&["--into", "a", "--dry-run", "--output", "json"][..], &then].concat();
         let ended = restore(folder.path(), &shelf, &arguments);
@@ -179,13 +179,13 @@ fn a_cluster_is_restored_by_its_nodes() {
     let object = shelf.folder.join("lineage");
     let cluster = || restore(folder.path(), &shelf, &["--cluster", "--yes"]);
     let ended = cluster();
-    assert!(ended.code == 1 && ended.stderr.contains("holds no lineage"), "{ended:#?}");
+    assert!(ended.failed(1, "LineageMissing"), "{ended:#?}");
     fs::write(&object, lineage(LineageState::Live).encode("")).unwrap();
     let before = fs::read(&object).unwrap();
     let ended = cluster();
-    assert!(ended.code == 75 && ended.stderr.contains("hint: is e2d running"), "{ended:#?}");
+    assert!(ended.failed(75, "DaemonDown") && ended.stderr.contains("hint: "), "{ended:#?}");
     assert!(fs::read(&object).unwrap() == before, "the lineage was written");
     fs::write(&object, "{\"format\": 2}").unwrap();
     let ended = cluster();
-    assert!(ended.code == 1 && ended.stderr.contains("format 2"), "{ended:#?}");
+    assert!(ended.failed(1, "StoreInvalid") && ended.stderr.contains("format 2"), "{ended:#?}");
 }

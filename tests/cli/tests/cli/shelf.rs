@@ -1,4 +1,4 @@
-//! A folder with backups in it, as a node would have left them.
+//! Test fixture: a directory backup store with snapshots.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::archive::{self, Archive, ArchiveName, Compression, Outcome, Part, SnapshotForm, Statement};

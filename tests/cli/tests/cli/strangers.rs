@@ -1,4 +1,4 @@
-//! Who knows the format alone reads what e2d writes.
+//! Checks that the documented snapshot format is enough to write an independent reader.
 
 use crate::shelf::{LINEAGE, Shelf, snapshot};
 use e2d_backup::archive::Part;

@@ -1,4 +1,4 @@
-//! Data on standard output, everything else on standard error, no meaning in colour.
+//! Use of stdout, stderr and colour.
 
 use crate::scratch;
 use e2d_tests_cli::{Run, program};
@@ -41,6 +41,6 @@ fn a_full_disk_is_a_failure() {
     assert_eq!(output.status.code(), Some(1), "{stderr}");
     assert_eq!(
         stderr,
-        "error: standard output could not be written\n  because: No space left on device (os error 28)\n"
+        "error: OutputFailed: failed to write to standard output\n  because: No space left on device (os error 28)\n"
     );
 }

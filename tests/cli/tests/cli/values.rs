@@ -1,4 +1,4 @@
-//! Wrong values of every key, in every place where it may be said.
+//! Invalid values for every configuration key, from every source.
 
 use crate::{keys, scratch, strings};
 use e2d_tests_cli::{Ended, Run};
@@ -141,10 +141,10 @@ fn judge(key: &Value, text: &str, place: &str, ended: &Ended) {
     let name = key["name"].as_str().unwrap();
     let context = format!("{name} = {text:?} {place}: {ended:#?}");
     assert_eq!((ended.code, ended.stdout.as_str()), (78, ""), "{context}");
-    let line = ended.stderr.lines().find(|line| line.starts_with(&format!("error: {name} = ")));
+    let line = ended.stderr.lines().find(|line| line.starts_with(&format!("error: ConfigInvalid: {name} = ")));
     let line = line.unwrap_or_else(|| panic!("{context}"));
     assert!(line.contains(place), "{context}");
-    assert!(line.contains("; allowed: ") || line.contains(" is refused: "), "{context}");
+    assert!(line.contains("; allowed: ") || line.contains(" is not supported: "), "{context}");
     assert!(ended.stderr.lines().any(|line| line.starts_with("hint: ") && line.len() > "hint: ".len()), "{context}");
     if key["secret"].as_bool().unwrap() {
         assert!(line.contains("<hidden>") && !ended.stderr.contains("hunter2"), "{context}");
@@ -164,7 +164,7 @@ fn the_file_s_other_kinds_are_wrong_for_every_key() {
         for value in ["1.5", "2026-11-22", "{ a = 1 }", "[[1]]"] {
             let ended = in_file(folder.path(), &format!("{name} = {value}\n"));
             assert_eq!((ended.code, ended.stdout.as_str()), (78, ""), "{name} = {value}: {ended:#?}");
-            assert!(ended.stderr.contains(&format!("error: {name} = ")), "{name} = {value}: {ended:#?}");
+            assert!(ended.stderr.contains(&format!("error: ConfigInvalid: {name} = ")), "{name} = {value}: {ended:#?}");
             assert!(ended.stderr.contains("(file e2d.toml:1)"), "{name} = {value}: {ended:#?}");
         }
     }
@@ -240,5 +240,5 @@ fn a_value_that_is_not_utf_8() {
 #[test]
 fn a_file_without_end_is_refused() {
     let ended = crate::e2d(&["run", "--config", "/dev/zero"]);
-    assert!(ended.code == 78 && ended.stderr.contains("more than 1048576 bytes"), "{ended:#?}");
+    assert!(ended.code == 78 && ended.stderr.contains("larger than 1048576 bytes"), "{ended:#?}");
 }

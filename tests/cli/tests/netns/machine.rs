@@ -1,4 +1,4 @@
-//! One machine with one node.
+//! Test fixture: one node in its own network namespace.
 
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -173,5 +173,5 @@ pub(crate) fn mounted(machine: &Machine, setup: &str, arguments: &[&str]) -> Res
 
 /// What any node may say here.
 pub(crate) fn gate() -> LogGate {
-    LogGate::new().allow("no restore is possible on this node", "etcd 3.4 may stand without etcdutl")
+    LogGate::new().allow("RestoreToolUnavailable", "etcd 3.4 may stand without etcdutl")
 }

@@ -1,4 +1,4 @@
-//! Verbs beside real nodes and real etcd servers, on a machine of their own.
+//! CLI tests against a real daemon and etcd, in a network namespace.
 #![cfg(test)]
 
 mod compatibility;

@@ -1,4 +1,4 @@
-//! Places that are taken, belong to somebody else, or hold no more.
+//! Ports and locks in use, wrong ownership, unusable binaries, and read-only or full backup stores.
 
 use crate::machine::{Ended, Machine, PATIENCE, gate, mounted};
 use anyhow::{Result, ensure};
@@ -25,7 +25,7 @@ fn who_comes_second_is_told_to_try_again() -> Result<()> {
     let machine = machine("second")?;
     let node = machine.serve(&[])?;
     // The log is the same file: what follows is said by the second alone.
-    refused(&machine, 75, &[], &["e2d/lock cannot be locked", "another e2d runs on this data directory"])?;
+    refused(&machine, 75, &[], &["error: DataDirLocked: ", "e2d/lock", "another e2d"])?;
     let other = machine.folder().join("other");
     // And each port that somebody else has is named by its flag.
     let mut given = vec!["--data-dir", other.as_str()];
@@ -35,7 +35,7 @@ fn who_comes_second_is_told_to_try_again() -> Result<()> {
         ("--metrics-addr", "127.0.0.1:17982"),
         ("--gossip-addr", "127.0.0.1:17980"),
     ] {
-        refused(&machine, 75, &given, &[flag])?;
+        refused(&machine, 75, &given, &["error: ListenFailed: ", flag])?;
         given.extend([flag, free]);
     }
     // The admin API has a port where there are keys.
@@ -56,9 +56,9 @@ fn data_of_another_owner_is_left_alone() -> Result<()> {
     let member = machine.data.join("member");
     std::os::unix::fs::chown(&member, Some(4242), None)?;
     let before = fs_err::read_dir(&member)?.count();
-    refused(&machine, 78, &[], &["belongs to user 4242"])?;
+    refused(&machine, 78, &[], &["error: DataDirWrongOwner: ", " 4242"])?;
     ensure!(fs_err::read_dir(&member)?.count() == before && member.exists());
-    machine.passed(&gate().allow("refusing to run", "the data is somebody else's"))
+    machine.passed(&gate().allow("DataDirWrongOwner", "the data is somebody else's"))
 }
 
 #[test]
@@ -73,10 +73,10 @@ fn without_a_server_there_is_no_node() -> Result<()> {
     };
     let etcd = empty.join("etcd");
     for (script, mode, said) in [
-        (None, 0, "no etcd in "),
-        (Some("#!/bin/sh\necho hello\n"), 0o755, "cannot be used"),
-        (Some("#!/bin/sh\necho 'etcd Version: 2.3.8'\n"), 0o755, "cannot be used"),
-        (Some("not a program"), 0o755, "could not be run"),
+        (None, 0, "etcd not found in "),
+        (Some("#!/bin/sh\necho hello\n"), 0o755, "unsupported version"),
+        (Some("#!/bin/sh\necho 'etcd Version: 2.3.8'\n"), 0o755, "unsupported version"),
+        (Some("not a program"), 0o755, "cannot execute"),
         (Some("#!/bin/sh\n"), 0o644, "is not executable"),
     ] {
         if let Some(script) = script {
@@ -86,6 +86,7 @@ fn without_a_server_there_is_no_node() -> Result<()> {
         let ended = with(&["--etcd-bin-dir", empty.as_str()])?;
         ensure!(ended.code == Some(78) && ended.stderr.contains(said), "{said}: {ended:#?}");
         ensure!(ended.stderr.contains("hint: ") && ended.stdout.is_empty(), "{said}: {ended:#?}");
+        ensure!(ended.stderr.contains("error: EtcdBinaryUnusable: "), "{said}: {ended:#?}");
         ensure!(!machine.data.exists(), "{said}: a data directory was made");
     }
     machine.passed(&LogGate::new())
@@ -114,8 +115,8 @@ fn a_store_that_takes_nothing_is_said_and_ends_nothing() -> Result<()> {
     let listed = verb(&["snapshot", "list"])?;
     ensure!(listed.code == Some(0) && listed.stdout.contains("verified"), "{listed:#?}");
     let verified = verb(&["snapshot", "verify"])?;
-    ensure!(verified.code == Some(0) && verified.stdout.contains("sound, "), "{verified:#?}");
-    ensure!(verified.stderr.contains("note: the outcome is not recorded"), "{verified:#?}");
+    ensure!(verified.code == Some(0) && verified.stdout.contains("  verified: "), "{verified:#?}");
+    ensure!(verified.stderr.contains("note: the result is not recorded"), "{verified:#?}");
     let exported = verb(&["snapshot", "export", "--to", out.as_str()])?;
     ensure!(exported.code == Some(0) && out.exists(), "{exported:#?}");
 
@@ -126,8 +127,8 @@ fn a_store_that_takes_nothing_is_said_and_ends_nothing() -> Result<()> {
     wait_for(PATIENCE, "a write", || machine.etcdctl(&[], "put a b"))?;
     says_that_no_archive_is_taken(&machine)?;
     Machine::stop(node)?;
-    let gate = gate().allow("an act failed", "the store takes no archive");
-    machine.passed(&gate.allow("the last changes are not stored", "nor anything else"))
+    let gate = gate().allow("action failed", "the store takes no archive");
+    machine.passed(&gate.allow("FinalDeltaFailed", "nor anything else"))
 }
 
 /// S14: nothing of what is there is given for what does not fit.
@@ -153,15 +154,16 @@ fn a_full_store_is_said_and_ends_nothing() -> Result<()> {
     says_that_no_archive_is_taken(&machine)?;
     machine.etcdctl(&[], "put after full")?;
     Machine::stop(node)?;
-    let gate = gate().allow("an act failed", "the store takes no archive");
-    machine.passed(&gate.allow("the last changes are not stored", "nor anything else"))
+    let gate = gate().allow("action failed", "the store takes no archive");
+    machine.passed(&gate.allow("FinalDeltaFailed", "nor anything else"))
 }
 
 fn says_that_no_archive_is_taken(machine: &Machine) -> Result<()> {
     wait_for(PATIENCE, "the node to serve and to say that its archives fail", || -> Result<()> {
         let status = machine.status()?;
         ensure!(status["serves"] == true && status["etcd"] == "open", "{status:#}");
-        ensure!(status["failures"].to_string().to_lowercase().contains("archive"), "{status:#}");
+        let mut failures = status["failures"].as_array().into_iter().flatten();
+        ensure!(failures.any(|failure| failure["reason"] == "SnapshotFailed"), "{status:#}");
         Ok(())
     })
 }

@@ -1,4 +1,4 @@
-//! Verbs find what a daemon was told and they were not: `e2d env` its members, the verbs about backups its store.
+//! Commands discover the endpoints and the backup store from the running daemon.
 
 use crate::machine::{Ended, Machine, PATIENCE, gate};
 use anyhow::{Result, ensure};
@@ -75,7 +75,7 @@ fn verbs_look_into_the_store_of_the_daemon() -> Result<()> {
 
     let node = machine.serve(&["--snapshot-url", "none"])?;
     let listed = machine.verb(&["snapshot", "list"])?;
-    ensure!(listed.code == Some(78) && listed.stderr.contains("no store of backups"), "{listed:#?}");
+    ensure!(listed.code == Some(78) && listed.stderr.contains("error: StoreNotConfigured: "), "{listed:#?}");
     Machine::stop(node)?;
     machine.passed(&gate())
 }

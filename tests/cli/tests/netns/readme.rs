@@ -1,4 +1,4 @@
-//! What the README tells a reader to paste.
+//! Runs the README's example.
 
 use crate::machine::{Ended, Machine, gate};
 use anyhow::{Context as _, Result, ensure};
@@ -20,7 +20,7 @@ fn everything_is_lost_and_comes_back() -> Result<()> {
     let e2d = Parts::e2d()?;
     let folder = e2d.parent().context("e2d is in no folder")?;
     let path = format!("{folder}:{}:{}", machine.etcd, std::env::var("PATH")?);
-    let script = format!("{}wait", commands("Lose everything, and get it back")?);
+    let script = format!("{}wait", commands("Restore a lost node")?);
     let mut shell = machine.command("timeout");
     shell.args(["60", "bash", "-c", &script]).env("PATH", path).env("TMPDIR", machine.folder());
     let ended = Ended::from(shell.output()?);

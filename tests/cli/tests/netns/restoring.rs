@@ -1,4 +1,4 @@
-//! From a node's backup to a plain etcd that serves it.
+//! Saves a snapshot, restores it, and serves it with a standalone etcd.
 
 use crate::machine::{Machine, PATIENCE, gate};
 use anyhow::{Result, ensure};
@@ -17,7 +17,7 @@ fn a_backup_on_demand_is_there_and_verified() -> Result<()> {
     let id = saved["id"].as_str().unwrap_or_default();
     let shown = machine.json(&["snapshot", "show", &id[..12]])?;
     ensure!(shown["state"] == "verified" && shown["check"]["keys"] == 1, "{shown:#}");
-    ensure!(machine.done(&["snapshot", "save"])?.contains("taken and verified: 1 keys at revision 2"));
+    ensure!(machine.done(&["snapshot", "save"])?.contains("saved and verified: 1 keys at revision 2"));
     Machine::stop(node)?;
     machine.passed(&gate())
 }

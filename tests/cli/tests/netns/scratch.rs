@@ -1,4 +1,4 @@
-//! A read-back takes room for the database on the node's own disk, and sometimes there is none.
+//! Snapshot verification when the data disk is full.
 
 use crate::machine::{Ended, Machine, PATIENCE, gate, mounted};
 use anyhow::{Context as _, Result, ensure};
@@ -85,9 +85,9 @@ fn an_archive_that_could_not_be_read_back_is_read_back_first() -> Result<()> {
     narrow.machine.etcdctl(&[], "put a b")?;
     for _ in 0..3 {
         let refused = narrow.save()?;
-        let place = format!("{}/e2d needs ", narrow.machine.data);
+        let place = format!("{}/e2d: need ", narrow.machine.data);
         ensure!(refused.code == Some(1) && refused.stderr.contains(&place), "{refused:#?}");
-        ensure!(refused.stderr.contains("is stored, and not verified"), "{refused:#?}");
+        ensure!(refused.stderr.contains("was uploaded but not verified"), "{refused:#?}");
         // Something changes all the time.
         narrow.machine.etcdctl(&[], "put a c")?;
         let states = narrow.states()?;
@@ -107,5 +107,5 @@ fn an_archive_that_could_not_be_read_back_is_read_back_first() -> Result<()> {
     ensure!(again == saved, "{again:#} {saved:#}");
     ensure!(narrow.states()? == ["verified", "verified", "verified"], "{:?}", narrow.list()?);
     Machine::stop(narrow.node)?;
-    narrow.machine.passed(&gate().allow("an act failed", "there is no room for a read-back"))
+    narrow.machine.passed(&gate().allow("action failed", "there is no room for a read-back"))
 }

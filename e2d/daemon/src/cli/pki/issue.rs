@@ -209,7 +209,7 @@ fn is_good(verdict: &issue::Verdict) -> bool {
 fn why(action: &issue::Action) -> String {
     match action {
         issue::Action::Issue { because: issue::Reason::Missing(_), .. } | issue::Action::Finish { .. } => String::new(),
-        issue::Action::Issue { because, .. } => format!("; replaced because {because}"),
+        issue::Action::Issue { because, .. } => format!("; previous certificate: {because}"),
     }
 }
 
