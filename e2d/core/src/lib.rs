@@ -8,6 +8,7 @@
 pub mod action;
 pub mod cloud;
 pub mod code;
+pub mod divergence;
 pub mod ending;
 pub mod growth;
 pub mod hold;

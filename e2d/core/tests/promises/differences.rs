@@ -1,11 +1,13 @@
 //! S3, S4, S6, S15: members that hold different data.
 
-use crate::worlds::{ago, founder, leader, lineage};
+use crate::worlds::{NOW, ago, follower, founder, leader, lineage, node};
 use e2d_core::action::{Action, StopReason};
-use e2d_core::id::MemberId;
+use e2d_core::divergence::{Detector, HashReport, HashRequest};
+use e2d_core::id::{MemberId, Revision};
 use e2d_core::lineage::{ClaimKind, LineageState};
 use e2d_core::observe::{Accord, World};
 use e2d_core::plan;
+use std::time::Duration;
 
 /// A leader of three that has compared the members.
 fn compared(accord: Accord) -> World {
@@ -56,4 +58,53 @@ fn what_nobody_vouches_for_is_not_backed_up() {
     assert_eq!(backs_up(Accord { is_split: true, ..Accord::default() }), (false, false));
     assert_eq!(backs_up(Accord { alarm: true, ..Accord::default() }), (false, false));
     assert_eq!(backs_up(Accord { alarm: true, is_whole: true, ..Accord::default() }), (true, true));
+}
+
+const INTERVAL: Duration = Duration::from_secs(3);
+
+fn answer(HashRequest { claim, round, revision }: HashRequest) -> HashReport {
+    HashReport { claim, round, etcd: "3.6.16".to_owned(), revision, compacted: Revision(1), hash: 7 }
+}
+
+/// Runs a round that is due, in which all three hashes match.
+fn matching_round(detector: &mut Detector, world: &mut World, round: u64) {
+    let report = answer(detector.poll(world, INTERVAL, round).request.unwrap());
+    assert_eq!(detector.poll(world, INTERVAL, 0).request, None, "one hash at a time");
+    detector.receive(node(2), report.clone());
+    detector.receive(node(3), report.clone());
+    detector.hashed(world, INTERVAL, Some(report), Duration::ZERO);
+    assert_eq!(detector.poll(world, INTERVAL, 0).matched, 2);
+}
+
+#[test]
+fn corrupt_alarm_is_disarmed_only_by_a_later_round() {
+    let (mut detector, mut world) = (Detector::default(), compared(Accord::default()));
+    assert_eq!(detector.poll(&mut world, INTERVAL, 1).request, None, "the first round waits one interval");
+    world.now = NOW + INTERVAL;
+    matching_round(&mut detector, &mut world, 1);
+    world.now = NOW + INTERVAL * 2;
+    assert_eq!(detector.poll(&mut world, INTERVAL, 2).request, None, "the revision is unchanged");
+
+    assert!(detector.see_alarm(&mut world, true, NOW));
+    assert_eq!(plan::differ::consider(&world), plan::Verdict::Idle);
+    matching_round(&mut detector, &mut world, 2);
+    assert_eq!(plan::differ::consider(&world), plan::Verdict::Act(Action::Disarm));
+    detector.disarmed(&mut world);
+    assert!(!detector.see_alarm(&mut world, true, NOW), "queried before the alarm was disarmed");
+}
+
+#[test]
+fn follower_answers_each_round_of_the_leader_once() {
+    let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+    let request = HashRequest { claim: lineage.claim.nonce, round: 9, revision: Revision(70) };
+    for result in [Some(answer(request)), None] {
+        let (mut detector, mut world) = (Detector::default(), follower(&lineage));
+        detector.receive(node(3), answer(request));
+        detector.receive(node(2), answer(HashRequest { revision: Revision(81), ..request }));
+        assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, None, "the leader's revision is not applied yet");
+        detector.receive(node(2), answer(request));
+        assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, Some(request));
+        detector.hashed(&world, INTERVAL, result, Duration::ZERO);
+        assert_eq!(detector.poll(&mut world, INTERVAL, 0).request, None, "answered, or backing off");
+    }
 }

@@ -1,0 +1,48 @@
+//! The keyspace hash that a node publishes through gossip.
+
+use crate::id::{Nonce, Revision};
+use crate::memory;
+use serde::{Deserialize, Serialize};
+
+/// One member's answer to a round of hashing.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HashReport {
+    /// The claim that identifies its cluster.
+    pub claim: Nonce,
+    /// A random ID of the round, because one revision may be hashed repeatedly.
+    #[serde(default)]
+    pub round: u64,
+    /// The etcd version. Different versions may hash the same data differently.
+    #[serde(default)]
+    pub etcd: String,
+    /// The hashed revision.
+    pub revision: Revision,
+    /// The compaction revision.
+    pub compacted: Revision,
+    /// The result of etcd's `HashKV`.
+    pub hash: u32,
+}
+
+impl HashReport {
+    /// Encodes the report for gossip.
+    #[must_use]
+    pub fn encode(&self) -> Vec<u8> {
+        memory::encode(self)
+    }
+
+    /// Decodes a gossiped report.
+    pub fn decode(bytes: &[u8]) -> Result<Self, memory::DecodeError> {
+        memory::decode(bytes)
+    }
+
+    /// Returns the request that this report answers.
+    pub(super) fn request(&self) -> (Nonce, u64, Revision) {
+        (self.claim, self.round, self.revision)
+    }
+
+    /// Returns whether equal data would give both reports the same hash.
+    pub(super) fn is_comparable(&self, other: &Self) -> bool {
+        (self.request(), self.compacted, &self.etcd) == (other.request(), other.compacted, &other.etcd)
+    }
+}
+
