@@ -76,6 +76,10 @@ pub enum Fault {
     Clone(usize, usize),
     /// etcd's data is damaged.
     Damage(usize),
+    /// The member's keyspace silently diverges.
+    Diverge(usize),
+    /// The member reports one wrong hash although its data is intact.
+    HashGlitch(usize),
     /// e2d will die in the middle of its next restore.
     TearRestore(usize),
     /// It does.
@@ -153,6 +157,8 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
             sim.end_etcd(h, ExitCause::Failed("input/output error".into()));
             sim.hosts[h].volume.damaged = sim.hosts[h].volume.data.is_some();
         }
+        Fault::Diverge(h) => sim.ledger.diverged.extend(sim.hosts[h].speaks()),
+        Fault::HashGlitch(h) => sim.hosts[h].process.iter_mut().for_each(|process| process.hashing.glitch = true),
         Fault::TearRestore(h) => sim.hosts[h].tears = true,
         Fault::TornRestore(h) => {
             sim.kill_e2d(h);

@@ -10,6 +10,8 @@ use std::collections::BTreeMap;
 pub const WORD: u8 = 1;
 /// The topic of its lineage copy.
 pub const COPY: u8 = 2;
+/// The topic of its keyspace hash.
+pub const HASH: u8 = 3;
 
 /// What has to be done after an input.
 pub struct Output {

@@ -1,5 +1,6 @@
 //! One machine: its volume, its etcd, its e2d.
 
+use crate::divergence::Hashing;
 use crate::gossip::Gossip;
 use crate::mutants::Memo;
 use crate::raft;
@@ -97,6 +98,8 @@ pub struct Process {
     pub round: Option<Round>,
     /// What a bug remembers.
     pub memo: Memo,
+    /// Its divergence detection.
+    pub hashing: Hashing,
 }
 
 /// One round of questions: who has answered is asked again in the next one.

@@ -6,6 +6,7 @@
 
 pub mod below_quorum;
 pub mod comes_back;
+pub mod converges;
 pub mod fenced;
 pub mod held;
 pub mod learner_first;
@@ -35,6 +36,7 @@ pub fn check(sim: &mut Sim) {
     revisions::check(sim);
     learner_first::check(sim);
     no_amnesia::check(sim);
+    converges::check(sim);
     if sim.tick.is_multiple_of(5) {
         newest_wins::check(sim);
         through_raft::check(sim);

@@ -69,6 +69,8 @@ pub struct Ledger {
     pub urls: BTreeMap<MemberId, String>,
     /// The archives that a person has had a cluster go back to.
     pub named: BTreeSet<ArchiveId>,
+    /// The members whose data has diverged.
+    pub diverged: BTreeSet<MemberId>,
     /// How many machines are to leave for good.
     pub leaving: usize,
     /// The heartbeat at which the invariants were last checked.

@@ -7,6 +7,7 @@
 
 pub mod acts;
 pub mod client;
+pub mod divergence;
 pub mod ec2;
 pub mod faults;
 pub mod gossip;

@@ -96,11 +96,15 @@ pub enum Mutant {
     AbsenceIsDeath,
     /// A stopped instance counts as terminated.
     StoppedIsDeath,
+    /// A diverged leader trusts its own hash over the majority's.
+    LeaderHashWins,
+    /// Hash mismatches are never acted on.
+    DivergenceIgnored,
 }
 
 impl Mutant {
     /// All of them, each with the story in which it shows.
-    pub const ALL: [(Self, Story); 40] = [
+    pub const ALL: [(Self, Story); 42] = [
         (Self::UnconditionalWrite, Story::TwoHalves),
         (Self::RestoreOnSilence, Story::PartedSpares),
         (Self::ConstantToken, Story::Straggler),
@@ -141,6 +145,8 @@ impl Mutant {
         (Self::AgeAlone, Story::Endings),
         (Self::AbsenceIsDeath, Story::Ec2),
         (Self::StoppedIsDeath, Story::Ec2),
+        (Self::LeaderHashWins, Story::Divergence),
+        (Self::DivergenceIgnored, Story::Divergence),
     ];
 
     /// The bug of this name.

@@ -65,7 +65,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     while step < steps {
         // As any init system would.
         (0..sim.hosts.len()).for_each(|h| sim.boot(h));
-        if story != Story::Ec2 {
+        if !matches!(story, Story::Ec2 | Story::Divergence) {
             operate(&mut sim, step);
         }
         let now = sim.queue.now();

@@ -89,6 +89,8 @@ caught! {
     age_alone: AgeAlone breaks S14, seed 38;
     absence_is_death: AbsenceIsDeath breaks S1 | S3, seed 0;
     stopped_is_death: StoppedIsDeath breaks S3, seed 1;
+    leader_hash_wins: LeaderHashWins breaks S6 | S12, seed 0;
+    divergence_ignored: DivergenceIgnored breaks S13, seed 0;
 }
 
 #[test]
@@ -98,5 +100,16 @@ fn the_stories_pass_without_a_bug() {
             let end = run_setup(story.stage(Setup::new(seed, None)), false).end;
             assert!(!matches!(end, End::Broken(_)), "{story:?}, seed {seed}: {end:?}");
         }
+    }
+}
+
+/// S6, S13: exactly the diverged members are replaced, without a restore or an operator.
+#[test]
+fn diverged_members_are_resynced() {
+    for seed in SOUND..SOUND + 20 {
+        let setup = Story::Divergence.stage(Setup::new(seed, None));
+        let outcome = run_setup(setup, false);
+        let diverged = setup.size as u64 / 2;
+        assert_eq!((outcome.end, outcome.evictions, outcome.restores), (End::Healed, diverged, 0), "seed {seed}");
     }
 }

@@ -53,10 +53,12 @@ pub enum Story {
     Imported,
     /// Instances are terminated, stopped or missing from EC2 listings, with no operator: see [`crate::ec2`].
     Ec2,
+    /// A minority of members silently diverges: see [`crate::divergence`].
+    Divergence,
 }
 
 /// All of them.
-pub const ALL: [Story; 18] = [
+pub const ALL: [Story; 19] = [
     Story::Any,
     Story::AllLost,
     Story::PartedRestore,
@@ -75,6 +77,7 @@ pub const ALL: [Story; 18] = [
     Story::Outages,
     Story::Imported,
     Story::Ec2,
+    Story::Divergence,
 ];
 
 impl Story {
@@ -88,6 +91,7 @@ impl Story {
             Self::Any | Self::Nothing => setup,
             Self::AllLost | Self::LostInTheDark | Self::PartedBirth | Self::Outages | Self::Endings => plain,
             Self::Ec2 => Setup { size: 3, hosts: 6, replace_after: Duration::from_mins(5), ..plain },
+            Self::Divergence => Setup { size: setup.size.max(3), hosts: setup.hosts.max(3), ..plain },
             Self::TwoHalves => Setup { size: 3, hosts: 6, ..plain },
             Self::PartedVows => Setup { size: 3, hosts: 5, has_store: false, ..plain },
             Self::PartedRestore | Self::PartedSpares | Self::LaggingRecord | Self::Unseen => {
@@ -133,6 +137,7 @@ impl Story {
             Self::Outages => outages(sim),
             Self::Imported => imported(sim),
             Self::Ec2 => crate::ec2::faults(sim),
+            Self::Divergence => crate::divergence::faults(sim),
         };
         let last = drawn.iter().map(|(when, _)| *when).max().unwrap_or_default();
         plan(sim, drawn);

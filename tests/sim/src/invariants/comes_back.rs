@@ -6,7 +6,7 @@
 //! those that only a person can judge, and it is worked out here from what is true. What is not seen:
 //! whether the bytes set aside in quarantine can be read.
 
-use super::one_cluster;
+use super::{converges, one_cluster};
 use crate::faults::stories::Story;
 use crate::ledger;
 use crate::setup::{Begin, Sharing};
@@ -39,7 +39,7 @@ pub fn verdict(sim: &Sim, acks: u64) -> Option<End> {
     let serves = one_cluster::serving(sim).len() == 1 && sim.ledger.acks > acks;
     let present = sim.hosts.iter().all(|host| host.gone || host.process.is_some() || host.refused.is_some());
     let recorded = !sim.setup.has_store || record_is_right(sim);
-    (serves && present && recorded && is_whole(sim)).then_some(End::Healed)
+    (serves && present && recorded && is_whole(sim) && converges::is_healed(sim)).then_some(End::Healed)
 }
 
 fn is_whole(sim: &Sim) -> bool {
@@ -65,7 +65,7 @@ fn record_is_right(sim: &Sim) -> bool {
 #[must_use]
 pub fn judge(sim: &Sim) -> End {
     let person = |why: &str| End::Person(why.into());
-    if sim.setup.story == Story::Ec2 {
+    if matches!(sim.setup.story, Story::Ec2 | Story::Divergence) {
         return End::Broken(format!("S13: not healed without an operator: {}", reports(sim)));
     }
     if sim.setup.begin == Begin::OldBackups {

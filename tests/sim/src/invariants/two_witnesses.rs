@@ -11,6 +11,9 @@ use e2d_core::memory::Phase;
 
 /// A leader is about to remove a member: was it really dead?
 pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
+    if sim.ledger.diverged.contains(&member) {
+        return;
+    }
     let now = sim.queue.now();
     let heard = sim.ledger.presence.get(&member).is_some_and(|presence| {
         let steady = presence.heard.since(presence.missed).as_secs() >= 5;

@@ -78,6 +78,8 @@ impl Mutant {
             Self::SuspectsForgotten => forget_suspects(&mut world, memo),
             Self::GossipIsHealth => deafen_etcd(&mut world),
             Self::EtcdIsHealth => deafen_gossip(&mut world),
+            Self::LeaderHashWins => blame_majority(&mut world),
+            Self::DivergenceIgnored => world.etcd.accord.strays.clear(),
             Self::LoneVote => {
                 if let Some(DataDir::Member(data)) = &mut world.data {
                     (data.voters, data.electors) = (vec![data.member], vec![data.member]);
@@ -269,5 +271,13 @@ fn deafen_gossip(world: &mut World) {
         if let Some(peer) = peer.filter(|_| silent) {
             (peer.alive, peer.heard_at) = (false, heard);
         }
+    }
+}
+
+fn blame_majority(world: &mut World) {
+    let diverged = &world.etcd.accord.strays;
+    if world.state.place.is_some_and(|place| diverged.contains(&place.member)) {
+        let members = world.members().into_iter().flatten().map(|member| member.id);
+        world.etcd.accord.strays = members.filter(|id| !diverged.contains(id)).collect();
     }
 }

@@ -1,6 +1,7 @@
 //! Machines and processes: power, starts, ends, freezes.
 
 use super::{Event, Sim};
+use crate::divergence::Hashing;
 use crate::faults::stories::Story;
 use crate::gossip::Gossip;
 use crate::host::Process;
@@ -108,6 +109,7 @@ impl Sim {
             looks: 0,
             round: None,
             memo: Memo::default(),
+            hashing: Hashing::default(),
         });
         self.note(|| format!("host{h} e2d starts, boot {boot}"));
         self.hold(h);

@@ -102,6 +102,7 @@ impl Sim {
                 });
             }
         }
+        crate::divergence::poll(self, h);
         self.ask(h);
         self.plan_soon(h);
     }

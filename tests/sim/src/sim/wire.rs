@@ -5,8 +5,9 @@
 //! again, one whose node was not yet a peer is, as soon as it is one.
 
 use super::{Event, Sim};
-use crate::gossip::{COPY, Gossip, Output, WORD};
+use crate::gossip::{COPY, Gossip, HASH, Output, WORD};
 use crate::host::Process;
+use e2d_core::divergence::HashReport;
 use e2d_core::id::NodeId;
 use e2d_core::interview::{self, Question, Testimony};
 use e2d_core::lineage::Lineage;
@@ -177,7 +178,7 @@ fn meet(process: &mut Process) -> bool {
 
 /// Passes on what the peers said. Says whether that is news to act on: how far an etcd has come is not.
 fn hear(process: &mut Process) -> bool {
-    let Process { world, gossip: Some(gossip), memo, .. } = process else { return false };
+    let Process { world, gossip: Some(gossip), memo, hashing, .. } = process else { return false };
     let peers: Vec<Peer> =
         world.peers.iter().map(|(node, peer)| Peer { node: *node, boot: peer.boot, addr: peer.addr }).collect();
     let mut changed = false;
@@ -187,6 +188,9 @@ fn hear(process: &mut Process) -> bool {
             let known = world.peers.get(&peer.node).and_then(|known| known.word.as_ref());
             changed |= known.is_none_or(|known| !says_the_same(known, &word));
             world.hear_word(peer.node, word);
+        }
+        if let Some(report) = news(gossip, peer, HASH, |body| HashReport::decode(body).ok()) {
+            hashing.detector.receive(peer.node, report);
         }
         if let Some((copy, _)) = news(gossip, peer, COPY, |body| Lineage::decode(body).ok()) {
             world.hear_copy(peer.node, copy);
