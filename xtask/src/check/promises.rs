@@ -1,21 +1,21 @@
-//! Every safety promise is shown by a test that exists, or is said not to be.
+//! Checks that the test matrix covers every guarantee and lists only tests that exist.
 //!
-//! Reads `docs/promises.md`. A test is named there in backticks as `path/to/file.rs::test_name`. It shows
-//! the promise that its table row begins with (`| S1 | …`), or else those that the heading above names
-//! (`## S1 One cluster`). A promise without a test is listed under a heading "Not yet shown".
+//! A test is written in backticks as `path/to/file.rs::test_name`. It covers the guarantees in its row's first
+//! cell (`| S1 | …`), or else those in the heading above it. A guarantee without a test must be listed under the
+//! heading "Untested".
 
 use super::Finding;
 use super::tree::Tree;
 use std::collections::BTreeSet;
 
-const FILE: &str = "docs/promises.md";
-/// S1 to this.
+const FILE: &str = "tests/README.md";
+/// The number of the last guarantee.
 const LAST: u32 = 22;
-const NOT_YET: &str = "not yet shown";
+const UNTESTED: &str = "untested";
 
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     let Some(file) = tree.file(FILE) else {
-        return vec![Finding::new(FILE, "is missing: it names the tests that show each promise")];
+        return vec![Finding::new(FILE, "is missing: it lists the tests of each guarantee")];
     };
     let mut findings = Vec::new();
     let mut accounted = BTreeSet::new();
@@ -30,7 +30,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
                 findings.push(Finding::new(format!("{FILE}:{number}"), why));
             }
         }
-        if heading.to_lowercase().contains(NOT_YET) {
+        if heading.to_lowercase().contains(UNTESTED) {
             accounted.extend(promises(line));
         } else if !tests.is_empty() {
             let mut shown = promises(first_cell(line)).peekable();
@@ -42,9 +42,10 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
         }
     }
     let missing = (1..=LAST).filter(|promise| !accounted.contains(promise));
-    findings.extend(missing.map(|promise| {
-        Finding::new(FILE, format!("S{promise} has no test, and does not stand under \"Not yet shown\""))
-    }));
+    findings.extend(
+        missing
+            .map(|promise| Finding::new(FILE, format!("S{promise} has no test and is not listed under \"Untested\""))),
+    );
     findings
 }
 
@@ -58,7 +59,7 @@ fn tests(line: &str) -> impl Iterator<Item = (&str, &str)> {
 
 fn exists(tree: &Tree, path: &str, name: &str) -> Result<(), String> {
     let Some(file) = tree.file(path) else {
-        return Err(format!("there is no file {path}"));
+        return Err(format!("{path} does not exist"));
     };
     // A test inside a module may be named with it.
     let name = name.rsplit("::").next().unwrap_or(name);
@@ -97,7 +98,7 @@ mod tests {
     fn rest(but: &[u32]) -> String {
         let rest: Vec<String> =
             (1..=LAST).filter(|promise| !but.contains(promise)).map(|promise| format!("S{promise}")).collect();
-        format!("## Not yet shown\n\n{}\n", rest.join(", "))
+        format!("## Untested\n\n{}\n", rest.join(", "))
     }
 
     #[test]
@@ -113,7 +114,7 @@ mod tests {
     #[test]
     fn a_promise_without_a_test_is_named() {
         let mentioned_only = "| S4 | never below quorum | no test |\n";
-        let expected = "docs/promises.md: S4 has no test, and does not stand under \"Not yet shown\"";
+        let expected = "tests/README.md: S4 has no test and is not listed under \"Untested\"";
         assert_eq!(found(&(mentioned_only.to_owned() + &rest(&[4]))), [expected]);
     }
 
@@ -121,8 +122,8 @@ mod tests {
     fn a_test_that_does_not_exist_is_named() {
         let document = "| S1 | `tests/sim/tests/birth.rs::one` |\n| S1 | `tests/gone.rs::one_cluster` |\n";
         let expected = [
-            "docs/promises.md:1: tests/sim/tests/birth.rs has no `fn one`",
-            "docs/promises.md:2: there is no file tests/gone.rs",
+            "tests/README.md:1: tests/sim/tests/birth.rs has no `fn one`",
+            "tests/README.md:2: tests/gone.rs does not exist",
         ];
         assert_eq!(found(&(document.to_owned() + &rest(&[1]))), expected);
     }
@@ -131,6 +132,6 @@ mod tests {
     fn a_missing_document_is_one_clear_finding() {
         let found = check(&Tree::default());
         assert_eq!(found.len(), 1);
-        assert!(found[0].to_string().starts_with("docs/promises.md: is missing"));
+        assert!(found[0].to_string().starts_with("tests/README.md: is missing"));
     }
 }
