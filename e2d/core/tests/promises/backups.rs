@@ -1,4 +1,4 @@
-//! S14, S15, S21: who takes archives, when, and what is restored where none is as it should be.
+//! S14, S15, S21: which node takes snapshots, when, and what is restored if none is verified.
 
 use crate::worlds::{self, ago, archive, lineage, node, see_store};
 use e2d_core::action::{Action, Kind, Refusal};
@@ -28,7 +28,7 @@ fn beside_an_absent_leader(seconds: u64) -> World {
 fn an_unattended_leader_stops_no_backup() {
     let plan = plan::plan(&beside_an_absent_leader(61));
     assert_eq!(plan.backup, Some(Action::Archive), "{}", plan.report);
-    assert!(plan.report.to_string().contains("nobody replaces members"), "{}", plan.report);
+    assert!(plan.report.to_string().contains("(LeaderUnsupervised)"), "{}", plan.report);
     let soon = plan::plan(&beside_an_absent_leader(59));
     assert_eq!((soon.backup, soon.report.lines.len()), (None, 0), "{}", soon.report);
     let mut second = beside_an_absent_leader(61);
@@ -80,7 +80,11 @@ fn archives_of_another_cluster_are_not_counted() {
     let plan = plan::plan(&world);
     assert_eq!((&plan.members, &plan.backup), (&None, &None), "{}", plan.report);
     let said = Reason::OtherLineageStored { ours: lineage.lineage, theirs: theirs.lineage };
-    assert_eq!(plan.report.to_string(), format!("archive: waits: {said}"), "members are seen to all the same");
+    assert_eq!(
+        plan.report.to_string(),
+        format!("archive: waiting (LineageMismatch): {said}"),
+        "members are seen to all the same"
+    );
     see_store(&mut world, None, vec![archive(&lineage, 20, node(2), true)]);
     assert!(matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })), "our own are no obstacle");
 }
@@ -132,7 +136,7 @@ fn a_store_that_went_back_is_written_again() {
     let stored = world.store.as_ref().unwrap().value.lineage.as_ref().unwrap();
     assert_eq!((replaces.as_ref(), written.epoch), (Some(&stored.1), lineage.epoch));
     assert!(written.is_newer_than(&lineage) && written.claim == lineage.claim);
-    assert!(plan.backup.is_none() && plan.report.to_string().contains("store"), "{}", plan.report);
+    assert!(plan.backup.is_none() && plan.report.to_string().contains("(StoreStale)"), "{}", plan.report);
     // Another node has just written, and this one has not looked since: nothing is written over.
     world.lineage_since = ago(9);
     assert_eq!(plan::plan(&world).members, None);
@@ -217,7 +221,7 @@ fn a_restore_says_what_was_not_verified() {
     assert!(chosen.evidence.iter().any(|line| line.contains(&better.id.to_string())), "{:?}", chosen.evidence);
     let chosen = claim(vec![better]);
     assert_eq!(chosen.source.unwrap().archive, better.id);
-    assert!(chosen.evidence.iter().any(|line| line.contains("no archive of this lineage")), "{:?}", chosen.evidence);
+    assert!(chosen.evidence.iter().any(|line| line.contains("using an unverified snapshot")), "{:?}", chosen.evidence);
     assert!(!claim(vec![good]).evidence.iter().any(|line| line.contains("verified")));
 }
 

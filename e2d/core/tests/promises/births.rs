@@ -1,5 +1,4 @@
-//! S1, S2: a new, empty cluster only with proof that there is nothing to lose; S3, S7, S15: and a restore only when
-//! nothing newer can be had.
+//! S1, S2: a bootstrap requires proof that no data exists. S3, S7, S15: a restore requires that no newer data survives.
 
 use crate::choices::{Scene, cases, scenes_of};
 use crate::situations::BEGINNINGS;
@@ -140,7 +139,7 @@ proptest! {
             let view = world.store_view().map(|view| view.archives.as_slice()).unwrap_or_default();
             let restored = view.iter().find(|archive| Some(archive.id) == source);
             let verified = view.iter().any(|archive| archive.verified && archive.epoch <= old.epoch);
-            let says = claim.claim.evidence.iter().any(|line| line.contains("no archive of this lineage"));
+            let says = claim.claim.evidence.iter().any(|line| line.contains("using an unverified snapshot"));
             prop_assert!(restored.is_some_and(|archive| archive.verified == verified && archive.epoch <= old.epoch));
             prop_assert_eq!(says, !verified);
         }
@@ -163,33 +162,33 @@ fn a_birth_waits_for_each_part_of_its_proof() {
     type Change = fn(&mut World);
     assert!(birth(&ready()).is_some());
     let changes: &[(&str, Change)] = &[
-        ("the store was not reached yet", |world| world.store = None),
+        ("(StorePending)", |world| world.store = None),
         ("unreachable: no route", |world| world.see_store(Err(Trouble::Unreachable("no route".to_owned())))),
         ("denied: 403", |world| world.see_store(Err(Trouble::Denied("403".to_owned())))),
         ("a file", |world| world.see_store(Err(Trouble::Malformed("the folder is a file".to_owned())))),
-        ("the store was not reached yet", |world| world.store.as_mut().unwrap().at = ago(46)),
-        ("the store was not reached yet", |world| world.store_is_outdated = true),
-        ("backups", |world| world.store.as_mut().unwrap().value.others = Others::Ours),
-        ("backups of another program", |world| world.store.as_mut().unwrap().value.others = Others::Old),
-        ("backups", |world| {
+        ("(StorePending)", |world| world.store.as_mut().unwrap().at = ago(46)),
+        ("(StorePending)", |world| world.store_is_outdated = true),
+        ("(OrphanedBackups)", |world| world.store.as_mut().unwrap().value.others = Others::Ours),
+        ("(ImportRequired)", |world| world.store.as_mut().unwrap().value.others = Others::Old),
+        ("(OrphanedBackups)", |world| {
             let from = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
             world.store.as_mut().unwrap().value.archives.push(archive(&from, 3, node(1), false));
         }),
-        ("2 of 3 nodes", |world| world.forget_peer(node(3))),
-        ("2 of 3 nodes", |world| world.peers.get_mut(&node(3)).unwrap().alive = false),
-        ("not heard yet", |world| world.peers.get_mut(&node(3)).unwrap().word = None),
-        ("has data", |world| world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().has_data = true),
-        ("knows a lineage", |world| {
+        ("(NotEnoughNodes): 2 of 3", |world| world.forget_peer(node(3))),
+        ("(NotEnoughNodes): 2 of 3", |world| world.peers.get_mut(&node(3)).unwrap().alive = false),
+        ("(PeerStatePending)", |world| world.peers.get_mut(&node(3)).unwrap().word = None),
+        ("(PeerHasData)", |world| world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().has_data = true),
+        ("(PeerHasData)", |world| {
             let other = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
             world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().known = Some(known(&other));
         }),
-        ("its object is not in the store", |world| {
+        ("(LineageMissing)", |world| {
             world.identity.as_mut().unwrap().node = node(9);
             world.recall.lineage = Some(lineage(3, 1, LineageState::Live, ClaimKind::Birth));
         }),
-        ("not looked at", |world| world.data = None),
-        ("cannot be looked at", |world| world.data = Some(DataDir::Unseen("/data: input/output error".to_owned()))),
-        ("cannot be read", |world| world.data = Some(DataDir::Unreadable("a torn record".to_owned()))),
+        ("(DataDirPending)", |world| world.data = None),
+        ("(DataDirInaccessible)", |world| world.data = Some(DataDir::Unseen("/data: input/output error".to_owned()))),
+        ("(DataCorrupt)", |world| world.data = Some(DataDir::Unreadable("a torn record".to_owned()))),
     ];
     for (expected, change) in changes {
         let mut world = ready();
@@ -229,7 +228,7 @@ fn an_address_founds_once() {
     let mut world = ready();
     let stranger = world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap();
     stranger.peer_url = worlds::url(2);
-    assert!(plan::plan(&world).report.to_string().contains("2 of 3 nodes"));
+    assert!(plan::plan(&world).report.to_string().contains("(NotEnoughNodes): 2 of 3"));
 }
 
 /// S2: data that nobody knows the owner of is nobody's to set aside: who holds it founds nothing.
@@ -321,7 +320,7 @@ fn a_restore_names_one_archive_for_all() {
     world.store.as_mut().unwrap().value.archives.push(archive(&foreign, 99, node(1), true));
     assert_eq!(claim(&world).unwrap().claim.source.unwrap().archive, own.id);
     world.store.as_mut().unwrap().value.archives.clear();
-    assert!(plan::plan(&world).report.to_string().contains("no archive to restore"));
+    assert!(plan::plan(&world).report.to_string().contains("(NoSnapshot)"));
 }
 
 /// S2 S3 S15: what cannot be opened here may be the newest of all, and a person or another node has the key: nothing older
@@ -345,11 +344,11 @@ fn nothing_older_takes_the_place_of_what_cannot_be_opened() {
     ] {
         world.store.as_mut().unwrap().value.closed = vec![archive.clone()];
         assert_eq!(claim(&world).is_none(), waits, "{archive:?}");
-        assert_eq!(plan::plan(&world).report.to_string().contains("cannot be opened here"), waits, "{archive:?}");
+        assert_eq!(plan::plan(&world).report.to_string().contains("(SnapshotUnreadable)"), waits, "{archive:?}");
     }
     let view = &mut world.store.as_mut().unwrap().value;
     (view.archives, view.closed) = (vec![], vec![closed(ours, 1, 1)]);
-    assert!(plan::plan(&world).report.to_string().contains("cannot be opened here"));
+    assert!(plan::plan(&world).report.to_string().contains("(SnapshotUnreadable)"));
 }
 
 /// S16: an epoch that ended before it had an archive of its own goes back to what it was restored from, or to something older,
@@ -396,14 +395,17 @@ fn a_restore_waits_for_whoever_may_have_the_data() {
     let (mut silent, _) = all_gone();
     silent.forget_peer(node(43));
     let report = plan::plan(&silent).report.to_string();
-    assert!(claim(&silent).is_none() && report.contains("not proved gone") && report.contains("10.0.0.3"), "{report}");
+    assert!(
+        claim(&silent).is_none() && report.contains("(MemberLossUnconfirmed)") && report.contains("10.0.0.3"),
+        "{report}"
+    );
 
     let (mut held, old) = all_gone();
     let stranger =
         Word { name: format!("host-{}", node(9)), peer_url: worlds::url(9), progress: None, ..member_word(&old, 2) };
     meet(&mut held, 9, stranger, Duration::from_secs(30));
     let report = plan::plan(&held).report.to_string();
-    assert!(report.contains("holds data of this epoch"), "{report}");
+    assert!(report.contains("(PeerHasData)"), "{report}");
 
     let (mut nobody, mut old) = all_gone();
     old.members.clear();
@@ -435,7 +437,7 @@ fn a_newcomer_that_never_started_does_not_hold_a_restore_up() {
     assert_eq!(restores(&old, node(51), 30, another.clone()), None, "so did this disk, and gives its identity up");
 
     old.members.iter_mut().for_each(|member| member.started = false);
-    let says = |n: usize| format!("node {} says that it never ran in this epoch, for 30 s now", node(n));
+    let says = |n: usize| format!("node {} has reported for 30 s that it never ran in this epoch", node(n));
     let evidence = restores(&old, node(41), 30, newcomer.clone()).unwrap();
     assert!(evidence.contains(&says(53)), "{evidence}");
     let not = |change: &dyn Fn(&mut Word)| {
@@ -509,7 +511,7 @@ fn a_stuck_claim_is_replaced_when_everybody_was_heard() {
     assert_eq!((next.epoch, next.claim.source), (Epoch(3), stuck.claim.source), "the same source, another try");
     let mut unheard = world.clone();
     unheard.peers.get_mut(&node(3)).unwrap().word = None;
-    assert!(claim(&unheard).is_none() && plan::plan(&unheard).report.to_string().contains("not heard yet"));
+    assert!(claim(&unheard).is_none() && plan::plan(&unheard).report.to_string().contains("(PeerStatePending)"));
     let mut young = world;
     young.lineage_since = ago(29);
     assert!(claim(&young).is_none(), "its founders may still make it");

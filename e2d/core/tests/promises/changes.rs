@@ -1,4 +1,4 @@
-//! T4, S3, S15, S16: what changes between two archives: who records it, what happens when the record breaks off, and how far it leads in a restore.
+//! T4, S3, S15, S16: which node writes deltas, how gaps are handled, and how far a restore reaches.
 
 use crate::worlds::{self, ago, archive, known, lineage, meet, node, see_store, url, word};
 use e2d_core::action::Action;

@@ -1,4 +1,4 @@
-//! Numbers that decide what a world looks like; zero, and the end of the list, mean the plain choice.
+//! The random choices that generate a world. Zero, or an exhausted list, selects the simplest option.
 
 use crate::situations::{ALL, Situation, grow};
 use e2d_core::observe::World;

@@ -1,6 +1,9 @@
 //! Reason codes are a public interface: their names are pinned here.
 
 use e2d_core::code::Code;
+use e2d_core::id::MemberId;
+use e2d_core::observe::Trouble;
+use e2d_core::reason::Reason;
 
 /// Fails to compile when a code is added, renamed or removed.
 macro_rules! pin {
@@ -32,4 +35,19 @@ fn code_names_are_stable() {
         MemberPromoteFailed MemberRemoveFailed AlarmDisarmFailed ImportFailed CompactionFailed DefragFailed
         SnapshotFailed SnapshotVerifyFailed PruneFailed DrillFailed StartupRefused
     }
+}
+
+#[test]
+fn store_wait_keeps_the_code_of_its_cause() {
+    for kind in [Trouble::Unreachable, Trouble::Denied, Trouble::Malformed, Trouble::ForeignOwner] {
+        let trouble = kind("error".to_owned());
+        assert_eq!(Reason::from(&trouble).code(), trouble.code());
+    }
+}
+
+#[test]
+fn subject_changes_with_the_member_but_not_its_progress() {
+    let subject = |member, behind| Reason::CatchingUp { member: MemberId(member), behind }.subject();
+    assert_eq!(subject(1, 900), subject(1, 600));
+    assert_ne!(subject(1, 900), subject(2, 900));
 }

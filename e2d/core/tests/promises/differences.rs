@@ -1,4 +1,4 @@
-//! S3, S4, S6, S15: members that hold different data.
+//! S3, S4, S6, S15: detecting and removing diverged members.
 
 use crate::worlds::{NOW, ago, follower, founder, leader, lineage, node};
 use e2d_core::action::{Action, StopReason};

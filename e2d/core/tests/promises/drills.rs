@@ -1,4 +1,4 @@
-//! S15, S21: who restores a backup for practice, when, and what it waits for.
+//! S15, S21: which node runs the restore drill, when, and what blocks it.
 
 use crate::worlds::{self, NOW, archive, lineage, member_word, node, see_store};
 use e2d_core::action::Action;
@@ -88,7 +88,7 @@ fn a_drill_waits_for_members_and_for_room() {
         plan.drill.is_none() && plan.report.to_string().contains(what)
     };
     let away = of.founder_member(&worlds::founder(3));
-    let said = format!("drill: waits: member {away} does not serve");
+    let said = format!("drill: waiting (DrillPostponed): restore drill postponed: member {away}");
     let mut dead = world.clone();
     dead.peers.get_mut(&node(3)).unwrap().alive = false;
     assert!(waits(&dead, &said), "{}", plan::plan(&dead).report);
@@ -98,10 +98,10 @@ fn a_drill_waits_for_members_and_for_room() {
     assert!(waits(&restores, &said), "{}", plan::plan(&restores).report);
     let mut seat = world.clone();
     seat.policy.size = 5;
-    assert!(waits(&seat, "3 of 5 nodes are here"), "{}", plan::plan(&seat).report);
+    assert!(waits(&seat, "(NotEnoughNodes): 3 of 5"), "{}", plan::plan(&seat).report);
     let mut full = world.clone();
     full.free_bytes = Some(plan::drill::room_bytes(1 << 20) - 1);
-    assert!(waits(&full, "takes 1026 MiB, and 1025 MiB are free"), "{}", plan::plan(&full).report);
+    assert!(waits(&full, "1026 MiB of disk space, but only 1025 MiB"), "{}", plan::plan(&full).report);
     full.free_bytes = None;
     assert!(!drills(&full), "nobody knows whether there is room");
 }

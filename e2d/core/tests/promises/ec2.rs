@@ -3,6 +3,7 @@
 use crate::worlds::{self, ago, archive, leader, lineage, meet, member_word, node, see_store, word};
 use e2d_core::action::Action;
 use e2d_core::cloud::{self, InstanceState, Listing};
+use e2d_core::code::Code;
 use e2d_core::lifecycle::{self, Delay, Readiness};
 use e2d_core::lineage::{ClaimKind, LaunchInfo, Lineage, LineageState};
 use e2d_core::observe::{Seen, World};
@@ -50,6 +51,8 @@ fn terminated_is_the_only_state_that_proves_death() {
         let mut world = asker(launch("a", "r", 9_999));
         assert!(!poll(&mut world, 60, true, Some(&InstanceState::Other(name.to_owned()))));
         assert!(cloud::explain(&world)[0].contains(&format!("i-3 is {name}")));
+        let code = if name.starts_with("stop") { Code::InstanceStopped } else { Code::InstanceStatePending };
+        assert_eq!(cloud::waits(&world)[0].0, code);
     }
 }
 

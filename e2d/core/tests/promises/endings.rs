@@ -1,4 +1,4 @@
-//! S3, S13: what is over gets out of the way of what comes next, and nothing else does.
+//! S3, S13: only obsolete state gives way to a new epoch.
 
 use crate::worlds::{self, ago, archive, disk, known, lineage, meet, member_word, node, place, see_store, url, word};
 use e2d_core::action::Action;
@@ -59,7 +59,7 @@ fn a_newcomer_that_joined_nobody_is_free_again() {
         let (mut world, live) = newcomer(data.clone());
         meet(&mut world, 1, successor(&live, 1), HOUR);
         assert!(!gives_up(&world), "member 2 may come back: {data:?}");
-        assert!(plan::plan(&world).report.to_string().contains("waits"), "{}", plan::plan(&world).report);
+        assert!(plan::plan(&world).report.to_string().contains("waiting ("), "{}", plan::plan(&world).report);
         meet(&mut world, 2, successor(&live, 2), HOUR);
         assert!(gives_up(&world), "{data:?}: {}", plan::plan(&world).report);
     }
@@ -128,9 +128,9 @@ fn a_founder_that_moved_gives_way() {
         world.state = State::default();
         world.data = Some(DataDir::Empty);
         world.recall.lineage.as_mut().unwrap().members[0].started = false;
-        assert!(plan::plan(&world).report.to_string().contains("belongs at"), "{}", plan::plan(&world).report);
+        assert!(plan::plan(&world).report.to_string().contains("(DiskMoved)"), "{}", plan::plan(&world).report);
         world.recall.lineage.as_mut().unwrap().members.remove(0);
-        assert!(!plan::plan(&world).report.to_string().contains("belongs at"), "{}", plan::plan(&world).report);
+        assert!(!plan::plan(&world).report.to_string().contains("(DiskMoved)"), "{}", plan::plan(&world).report);
     }
 }
 
@@ -195,7 +195,7 @@ fn a_restore_waits_for_news_of_a_newer_version() {
     let newer = Lineage { seq: old.seq + 1, ..old.clone() };
     meet(&mut world, 3, Word { known: Some(known(&newer)), ..successor(&old, 3) }, HOUR);
     let report = plan::plan(&world).report.to_string();
-    assert!(!claims(&world) && report.contains(&format!("seq {} is known", newer.seq)), "{report}");
+    assert!(!claims(&world) && report.contains(&format!("expected {})", newer.seq)), "{report}");
 }
 
 /// S1, S13 without a store: nobody writes an object down, so the leader keeps the record in its own copy, and all learn that.

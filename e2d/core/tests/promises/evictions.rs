@@ -1,6 +1,6 @@
-//! S4, S5, S6, S10, S12 and the record rule of S1: who is removed or promoted, and on what.
+//! S1, S4, S5, S6, S10, S12: the evidence required to remove or promote a member.
 //!
-//! What must hold is computed here anew from the observations, not asked of the code that decides.
+//! Expectations are computed from the observations, independently of the planner.
 
 use crate::choices::{Scene, cases, scenes_of};
 use crate::situations::{CHANGES, ENDS};
@@ -307,7 +307,7 @@ fn a_backup_waits_for_no_member() {
     world.archived = None;
     let plan = plan::plan(&noted(&world));
     assert_eq!(plan.backup, Some(Action::Archive), "{}", plan.report);
-    assert!(plan.report.to_string().contains("may be dead"), "{}", plan.report);
+    assert!(plan.report.to_string().contains("(MemberUnreachable)"), "{}", plan.report);
 }
 
 /// S13: nobody waits for a backup: a large one takes minutes, and one into a store that hangs never ends.
@@ -483,5 +483,5 @@ fn a_learner_that_says_where_it_belongs_keeps_its_seat() {
     (world.listening_since, world.lineage_since) = (ago(200), ago(200));
     meet(&mut world, 3, told, Duration::from_secs(1));
     let report = plan::plan(&noted(&world)).report.to_string();
-    assert!(report.contains(&format!("was added for node {}", node(3))), "{report}");
+    assert!(report.contains(&format!("on node {} has not started", node(3))), "{report}");
 }

@@ -1,4 +1,4 @@
-//! S2, S3: a lineage whose object is lost with all its disks is gone on with when somebody names it, and then all with the newest of its archives.
+//! S2, S3: `--lineage` restores the latest backup after the lineage object and all disks are lost.
 
 use crate::choices::{Choices, Scene, cases, scenes_of};
 use crate::situations::BEGINNINGS;
@@ -97,7 +97,7 @@ fn a_lost_lineage_is_gone_on_with_by_order() {
     assert_eq!(next.claim.source.map(|source| source.archive), Some(kept.id));
     assert!(Lineage::decode(&next.encode("")).is_ok());
     world.policy.follows = None;
-    assert!(does(&world).contains("backups but no lineage"));
+    assert!(does(&world).contains("(OrphanedBackups)"));
 }
 
 /// S2: what is not there is not begun anew.
@@ -105,7 +105,7 @@ fn a_lost_lineage_is_gone_on_with_by_order() {
 fn nothing_is_born_in_the_place_of_what_is_named() {
     let (mut world, _) = lost();
     view(&mut world).archives.clear();
-    assert!(does(&world).contains("the store has nothing of it"), "{}", does(&world));
+    assert!(does(&world).contains("(LineageNotFound)"), "{}", does(&world));
 }
 
 /// S3: what cannot be opened, and may be newer, is waited for; what a sealed disk alone had counts not against a later election.

@@ -1,11 +1,11 @@
-//! S20: ignorance never acts.
+//! S20: missing or stale observations never cause a destructive action.
 //!
-//! A node that knows less, or knows it from longer ago, may wait where it would have acted, or do something
-//! harmless instead. It never removes, promotes, adds, claims, restores or gives up what it would not have with
-//! the full observation, be that now or after it has made its notes.
+//! A node that knows less may wait or do something harmless. It never removes, promotes, adds, claims, restores or
+//! discards anything that it would not with full knowledge. Where a lost *warning* does enable an action, [`excuse`]
+//! states what else makes it safe.
 //!
-//! No program can act on nothing but what it knows and also heed what it has never heard of. Where the loss
-//! of a *warning* brings out an act, something else must make that act safe: [`excuse`] names it, case by case.
+//! Known exception: a restoring node that learns of a newer claim waits. If that reply is lost, another reply that
+//! reports a disk rollback makes it quarantine its data instead. It has served no client at that point.
 
 use crate::choices::{cases, scenes};
 use crate::losses::{self, Loss};

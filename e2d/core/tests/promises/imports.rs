@@ -1,4 +1,4 @@
-//! S2, S7: a cluster begins with the backup of another program only when somebody says so, and then all with the same one.
+//! S2, S7: another tool's backup is used only on request, and all nodes restore the same one.
 
 use crate::choices::Choices;
 use crate::worlds::{self, archive, lineage, meet, node, word};
@@ -50,8 +50,8 @@ fn does(world: &World) -> String {
 /// S2: whose backups these are, and whether their cluster is gone, nobody can see.
 #[test]
 fn old_backups_wait_for_an_order() {
-    assert!(does(&ready(vec![])).contains("before somebody says that theirs is gone"));
-    assert!(does(&ready(vec![imported(50, false)])).contains("before somebody says that theirs is gone"));
+    assert!(does(&ready(vec![])).contains("(ImportRequired)"));
+    assert!(does(&ready(vec![imported(50, false)])).contains("(ImportRequired)"));
 }
 
 /// S7: where the order stands in the configuration, the first of the founders imports for all, and none while anybody has data.
@@ -64,9 +64,9 @@ fn one_node_imports_for_all() {
     (second.identity.as_mut().unwrap().node, second.me.peer_url) = (node(4), worlds::url(4));
     meet(&mut second, 1, Word { store: StoreWord::ArchivesOnly, ..word(1, node(1)) }, Duration::from_secs(30));
     second.peers.remove(&node(3));
-    assert!(does(&second).contains(&format!("it is the turn of node {}", node(1))), "{}", does(&second));
+    assert!(does(&second).contains(&format!("(WaitingForPeer): node {}", node(1))), "{}", does(&second));
     world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap().has_data = true;
-    assert!(does(&world).contains("has data"), "{}", does(&world));
+    assert!(does(&world).contains("(PeerHasData)"), "{}", does(&world));
 }
 
 /// S7, S9, S15: the empty nodes begin epoch 1 of the lineage that the import has made, from the newest that was verified.
@@ -88,10 +88,10 @@ fn what_was_imported_is_begun_with() {
 #[test]
 fn nothing_is_begun_over_what_may_be_newer() {
     let of_an_epoch = ArchiveSeen { epoch: Epoch(1), ..imported(10, true) };
-    assert!(does(&ready(vec![imported(50, true), of_an_epoch])).contains("backups but no lineage"));
+    assert!(does(&ready(vec![imported(50, true), of_an_epoch])).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);
     view(&mut world).others = Others::Ours;
-    assert!(does(&world).contains("backups but no lineage"));
+    assert!(does(&world).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);
     let closed = |revision| ClosedArchive {
         lineage: None,
@@ -100,7 +100,7 @@ fn nothing_is_begun_over_what_may_be_newer() {
         why: "its key is not given".to_owned(),
     };
     view(&mut world).closed = vec![closed(50)];
-    assert!(does(&world).contains("claim epoch 1"), "{}", does(&world));
+    assert!(does(&world).contains("begin import of epoch 1"), "{}", does(&world));
     view(&mut world).closed = vec![closed(51)];
     assert!(does(&world).contains("its key is not given"), "{}", does(&world));
 }

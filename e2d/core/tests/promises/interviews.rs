@@ -1,4 +1,4 @@
-//! S4, S11, S13: whom a disk asks before it starts, and what their answers do.
+//! S4, S11, S13: which members the startup check queries, and the effect of their answers.
 
 use crate::starts::launch;
 use crate::worlds::{self, ago, archive, known, lineage, member_word, node, see_store};
@@ -67,23 +67,27 @@ fn an_answer_that_knows_better_holds_the_start_back() {
     type Change = fn(&mut World);
     assert!(launch(&answered()).is_some());
     let changes: &[(&str, Change)] = &[
-        ("silent: ", |world| world.interview.as_mut().unwrap().answers.clear()),
-        ("silent: ", |world| retell(world, |told| told.start = 3)),
+        ("no answer from: ", |world| world.interview.as_mut().unwrap().answers.clear()),
+        ("no answer from: ", |world| retell(world, |told| told.start = 3)),
         ("epoch 2 is forming", |world| retell(world, |told| told.known = Some(newer(LineageState::Forming)))),
         ("epoch 2 is live", |world| retell(world, |told| told.known = Some(newer(LineageState::Live)))),
         ("was removed", |world| retell(world, |told| told.removed = true)),
-        ("further on than it is now", |world| {
+        ("(DiskRolledBack)", |world| {
             retell(world, |told| (told.serves, told.heard) = (false, Some(Heard { index: 901, ..Heard::default() })));
         }),
         ("index 901", |world| {
             retell(world, |told| told.heard = Some(Heard { index: 901, ..Heard::default() }));
         }),
-        ("was taken from it at index 901", see_own_archive_ahead),
-        ("agreed on up to index 901, this disk goes to 900", |world| {
+        ("was taken at index 901", see_own_archive_ahead),
+        ("(DiskRolledBack): local data (raft index 900)", |world| {
             see_own_archive_ahead(world);
             retell(world, |told| told.serves = false);
         }),
-        ("silent: ", |world| {
+        ("(raft index 901)", |world| {
+            see_own_archive_ahead(world);
+            retell(world, |told| told.serves = false);
+        }),
+        ("no answer from: ", |world| {
             let interview = world.interview.as_mut().unwrap();
             interview.answers.remove(&node(3));
             interview.grown = world.now;
@@ -140,8 +144,8 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
         retell(&mut world, |told| told.serves = serves);
         plan::plan(&world).report.to_string()
     };
-    assert!(removed(true).contains("give this disk's identity up"), "{}", removed(true));
-    assert!(removed(false).contains("so the data here is kept"), "{}", removed(false));
+    assert!(removed(true).contains("retire this node ID"), "{}", removed(true));
+    assert!(removed(false).contains("(MemberRemoved)"), "{}", removed(false));
 }
 
 /// S4: a witness whose own etcd has only just come into view does not take the silence of others for their presence.
@@ -204,7 +208,7 @@ fn a_promise_asks_before_it_starts() {
         world.remembered(*state);
         assert_eq!(plan::plan(&world).node, Some(Action::Interview { start: 2 }));
         world.interviewing(2);
-        assert!(plan::plan(&world).report.to_string().contains("silent: "));
+        assert!(plan::plan(&world).report.to_string().contains("no answer from: "));
     }
     let mut world = worlds::settled(&born, Phase::Founding);
     (world.promised, world.state.opened) = (Some(born.claim.nonce), true);
@@ -267,7 +271,7 @@ fn a_founder_that_went_back_gives_its_identity_up_while_nobody_is_served() {
         let answers = [(node(2), told), (node(3), told)].into();
         world.interview = Some(asked(ago(1), answers));
         let report = plan::plan(&world).report.to_string();
-        assert_eq!(report.contains("give this disk's identity up"), state == LineageState::Forming, "{report}");
+        assert_eq!(report.contains("retire this node ID"), state == LineageState::Forming, "{report}");
     }
 }
 

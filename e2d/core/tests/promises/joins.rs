@@ -1,4 +1,4 @@
-//! S10, S11: how an empty disk takes the seat that it is offered.
+//! S10, S11: how an empty node accepts an invitation to join.
 
 use crate::worlds::{self, LINEAGE, ago, known, lineage, meet, member_word, node, offer, place, url};
 use e2d_core::action::{Action, Cluster};

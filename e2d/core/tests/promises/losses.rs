@@ -1,9 +1,7 @@
-//! What a node may miss, one thing at a time, or know from longer ago.
+//! Drops or ages one observation at a time.
 //!
-//! *Older* means that the moment of the observation moves back, while its value and `now` stay. Not
-//! here: what the node itself holds durably (identity, state, the lineage copy), what it did in this very
-//! run (`raised`, `promised`, `launched`, `sponsored`), how its own etcd ended, orders of a person, and since when
-//! it listens.
+//! Ageing moves the timestamp back and keeps the value. Never dropped: persistent state, this process's own actions
+//! (`raised`, `promised`, `launched`, `sponsored`), etcd's exit cause, operator requests and the listening start time.
 
 use e2d_core::id::{MemberId, NodeId};
 use e2d_core::observe::{Accord, Peer, World};

@@ -1,4 +1,4 @@
-//! S1, S3, S11, S13: which machine a recorded address means, and whose word counts for it.
+//! S1, S3, S11, S13: which machine a recorded address identifies, and which node may report for it.
 
 use crate::worlds::{self, archive, leader, lineage, meet, member_word, node, place, see_store, url, word};
 use e2d_core::action::Action;

@@ -1,8 +1,7 @@
-//! The promises of the plan, on arbitrary worlds: plausible ones, and ones that cannot be.
+//! Property tests of the planner's guarantees, on both realistic and contradictory worlds.
 //!
-//! A world is grown from a list of small numbers (see [`choices`]): first a situation that happens, then,
-//! often, a few things that contradict it. So every kind of act is reached, which [`reach`] counts, and a
-//! world that breaks a promise shrinks to the plainest one that still does.
+//! A world is generated from a list of small numbers (see [`choices`]): a realistic situation, often with added noise.
+//! [`reach`] checks that every kind of action occurs. A failing world shrinks to the simplest one.
 
 #[cfg(test)]
 mod backups;

@@ -1,4 +1,4 @@
-//! What contradicts a situation, or makes it stranger.
+//! Mutations that make a generated world unusual or contradictory.
 
 use crate::choices::Choices;
 use crate::worlds::{LINEAGE, NOW, addr, archive, known, lineage, member_word, node, url, word};

@@ -1,5 +1,4 @@
-//! S4, S5: an operator's word is evidence that a member is gone, and nothing more: what the rest could not
-//! bear is refused, and so is what two witnesses contradict.
+//! S4, S5: an operator's removal request is refused if it would break quorum or the member is alive.
 
 use crate::choices::{Scene, cases, scenes};
 use crate::worlds::{self, ago, lineage};
@@ -37,7 +36,7 @@ fn a_word_stands_for_the_proof_of_death_and_is_named() {
     assert!(matches!(e2d_core::plan::evict::consider(&world), e2d_core::plan::Verdict::Wait(_)), "not on its own");
     let evidence = operator::remove(&world, dead, "an operator (uid 0)").unwrap();
     assert_eq!(evidence.subject().member, dead);
-    assert!(evidence.because().contains("an operator (uid 0) says"), "{}", evidence.because());
+    assert!(evidence.because().contains("requested by an operator (uid 0)"), "{}", evidence.because());
     // A hold does not stop what a person orders.
     world.hold = Some(Hold { reason: "maintenance".into(), remaining: Duration::from_secs(9) });
     assert!(operator::remove(&world, dead, "an operator").is_ok());

@@ -1,4 +1,4 @@
-//! The plan is a function, of every world; and a hold stops what it says, and nothing else.
+//! Planning is deterministic for every world, and a hold blocks exactly the documented actions.
 
 use crate::choices::{Scene, cases, scenes};
 use crate::worlds;

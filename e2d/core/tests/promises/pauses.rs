@@ -1,4 +1,4 @@
-//! S1, S3, S14: an epoch that somebody ends has no second life beside the next, and takes nothing with it.
+//! S1, S3, S14: an ended epoch never runs beside its successor, and ending it loses no data.
 
 use crate::worlds::{self, LINEAGE, ago, archive, lineage, meet, node, place, see_store, url, word};
 use e2d_core::action::Action;

@@ -1,4 +1,4 @@
-//! How far the worlds reach: a property that never sees the act that it is about shows nothing.
+//! Checks that the generated worlds trigger every action, so that no property passes vacuously.
 
 use crate::choices::scenes;
 use e2d_core::action::{Action, Kind};

@@ -1,4 +1,4 @@
-//! S21: every wait and every act says why, in words that a person can read, with the values that it rests on.
+//! S21: every wait and action has a readable message that includes its values.
 
 use crate::choices::{Scene, cases, scenes};
 use crate::worlds::{self, addr, lineage, node, place, url};
@@ -27,7 +27,7 @@ const JUNK: [&str; 14] = [
     "[]",
     "()",
     "  ",
-    "lacks 18446744073709551615",
+    "18446744073709551615 raft entries",
     "NodeId",
     "Epoch(",
 ];
@@ -70,6 +70,9 @@ fn number(reason: &Reason) -> usize {
         Reason::UnexpectedData => 3,
         Reason::StoreNotSeen => 4,
         Reason::StoreTrouble(_) => 5,
+        Reason::StoreUnreachable(_) => 74,
+        Reason::StoreDenied(_) => 75,
+        Reason::StoreForeign(_) => 76,
         Reason::BackupsWithoutLineage => 6,
         Reason::NodesMissing { .. } => 7,
         Reason::WordsMissing(_) => 8,
@@ -140,7 +143,7 @@ fn number(reason: &Reason) -> usize {
         Reason::NoRoomToRestore { .. } => 69,
     }
 }
-const REASONS: usize = 77;
+const REASONS: usize = 80;
 
 /// Each reason, and the values that its sentence must name.
 #[expect(clippy::too_many_lines, reason = "one entry per reason")]
@@ -160,6 +163,9 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
         ),
         (Reason::StoreNotSeen, vec![]),
         (Reason::StoreTrouble(said()), vec![said()]),
+        (Reason::StoreUnreachable(said()), vec![said()]),
+        (Reason::StoreDenied(said()), vec![said()]),
+        (Reason::StoreForeign(said()), vec![said()]),
         (Reason::BackupsWithoutLineage, vec![]),
         (Reason::OldBackups, vec![]),
         (Reason::NodesMissing { present: 2, needed: 3 }, text(&[&2, &3])),
@@ -301,10 +307,10 @@ fn acts() -> Vec<(Action, Vec<String>)> {
     let names = |of: &e2d_core::lineage::Lineage| of.members.iter().map(|member| member.member.to_string()).collect();
     vec![
         (Action::Identify(identity), text(&[&node(1)])),
-        (remember(state(Phase::Founding)), text(&[&"founder", &"epoch 2", &"start 5"])),
-        (remember(state(Phase::Joining)), text(&[&"newcomer", &"epoch 2", &"start 5"])),
+        (remember(state(Phase::Founding)), text(&[&"initial member", &"epoch 2", &"start 5"])),
+        (remember(state(Phase::Joining)), text(&[&"joining member", &"epoch 2", &"start 5"])),
         (remember(state(Phase::Member)), text(&[&"member", &"epoch 2", &"start 5"])),
-        (remember(state(Phase::Sealed)), text(&[&"sealed", &"epoch 2"])),
+        (remember(state(Phase::Sealed)), text(&[&"paused member", &"epoch 2"])),
         (remember(because), text(&[&"its data is of epoch 1"])),
         (remember(vows), text(&[&node(1), &node(3), &"round 4"])),
         (Action::Recall(Box::new(recall)), text(&[&"epoch 2", &"live", &live.seq])),
@@ -319,10 +325,10 @@ fn acts() -> Vec<(Action, Vec<String>)> {
             Action::Restore { source, launch: Box::new(launch(Gate::Gated)) },
             text(&[&source.archive, &source.revision, &source.bump, &"epoch 2"]),
         ),
-        (Action::Start(Box::new(launch(Gate::Open))), text(&[&"host-a", &here.member, &"epoch 2", &"for clients"])),
-        (Action::Start(Box::new(launch(Gate::Gated))), text(&[&"for e2d alone"])),
+        (Action::Start(Box::new(launch(Gate::Open))), text(&[&"host-a", &here.member, &"epoch 2", &"open to clients"])),
+        (Action::Start(Box::new(launch(Gate::Gated))), text(&[&"closed to clients"])),
         (stop(StopReason::Fenced { ours: Epoch(1), known: Epoch(2) }), text(&[&"epoch 1", &"epoch 2"])),
-        (stop(StopReason::Fenced { ours: Epoch(2), known: Epoch(2) }), text(&[&"another claim of epoch 2"])),
+        (stop(StopReason::Fenced { ours: Epoch(2), known: Epoch(2) }), text(&[&"another cluster in epoch 2"])),
         (stop(StopReason::Abandoned), vec![]),
         (stop(StopReason::Differs), vec![]),
         (Action::Disarm, vec![]),
@@ -372,5 +378,8 @@ fn a_report_names_its_decisions() {
     let leader = worlds::leader(&lineage);
     assert_eq!(plan::plan(&leader).report.to_string(), "nothing to do");
     let blind = e2d_core::observe::World { data: None, ..leader };
-    assert_eq!(plan::plan(&blind).report.to_string(), "disk: waits: the data directory was not looked at yet");
+    assert_eq!(
+        plan::plan(&blind).report.to_string(),
+        "disk: waiting (DataDirPending): the data directory has not been inspected yet"
+    );
 }

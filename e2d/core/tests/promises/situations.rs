@@ -1,4 +1,4 @@
-//! Situations that happen, each with all that may vary in it: the worlds of property tests.
+//! Generators of realistic worlds for the property tests.
 
 use crate::choices::Choices;
 use crate::noise;

@@ -1,4 +1,4 @@
-//! S3, S7, S11, S16, S17: when etcd may start, and on what.
+//! S3, S7, S11, S16, S17: when etcd may start, and on which data.
 
 use crate::choices::{Scene, cases, scenes_of};
 use crate::situations::STARTS;
@@ -203,7 +203,7 @@ fn a_name_in_the_list_is_no_other_machine() {
     let mut world = worlds::settled(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
     let here = world.me.peer_url.clone();
-    let waits = |world: &World| plan::plan(world).report.to_string().contains("belongs");
+    let waits = |world: &World| plan::plan(world).report.to_string().contains("(DiskMoved)");
     for (list, home, elsewhere) in [
         ("https://etcd-1.internal:2380", None, false),
         ("https://etcd-1.internal:2380", Some(here.as_str()), false),
@@ -283,7 +283,7 @@ fn a_newer_epoch_fences_an_older_disk() {
     assert!(matches!(plan.node, Some(Action::Stop { .. })) && plan.members.is_none(), "{}", plan.report);
     world.exited(e2d_core::observe::Process::Absent);
     let report = plan::plan(&world).report.to_string();
-    assert!(report.contains("older data here is kept"), "{report}");
+    assert!(report.contains("fence: waiting (EpochForming)"), "{report}");
     world.recall.lineage = Some(next(LineageState::Live));
     worlds::see_store(&mut world, Some(&next(LineageState::Live)), vec![]);
     let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("it is given up") };
@@ -336,7 +336,7 @@ fn one_member_on_two_machines_does_not_speak_twice() {
     assert!(asks.node.is_some(), "{}", asks.report);
     worlds::meet(&mut idle, 9, twin(EtcdWord::Stopped), Duration::from_secs(1));
     let waits = plan::plan(&idle);
-    assert!(waits.node.is_none() && waits.report.to_string().contains("runs a copy of this disk"), "{}", waits.report);
+    assert!(waits.node.is_none() && waits.report.to_string().contains("(DiskCloned)"), "{}", waits.report);
 
     for (listed, expected) in [(1, false), (9, true), (77, true)] {
         let mut world = worlds::leader(&members);

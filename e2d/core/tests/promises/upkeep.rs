@@ -1,6 +1,6 @@
-//! S4 S5 S20 S21: when a member's database is defragmented, and how an etcd that has run out of space takes writes again.
+//! S4, S5, S20, S21: defragmentation and NOSPACE recovery.
 //!
-//! What must hold is computed here anew from the observations, not asked of the code that decides.
+//! Expectations are computed from the observations, independently of the planner.
 
 use crate::choices::{Choices, Scene, cases, scenes_of};
 use crate::situations::Situation;
@@ -179,16 +179,16 @@ fn what_is_in_the_way_is_named() {
         world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap()
     }
     let troubles: [(&str, Trouble); 9] = [
-        ("is not heard by etcd", |world, id| {
+        ("is unreachable", |world, id| {
             world.etcd.heard.insert(id, ago(4));
         }),
-        ("has not told how it is", |world, _| world.peers.get_mut(&node(3)).unwrap().alive = false),
-        ("does not serve", |world, _| word(world).progress.as_mut().unwrap().serves = false),
-        ("serves for 5 s only", |world, _| world.peers.get_mut(&node(3)).unwrap().steady_since = ago(5)),
-        ("lacks 899 entries", |world, _| word(world).progress.as_mut().unwrap().index = 1),
-        ("has no vote yet", |world, _| world.etcd.members.as_mut().unwrap().value[2].learner = true),
-        ("leads for 7 s only", |world, _| world.etcd.listening_since = Some(ago(7))),
-        ("leave 1 of 2 voters", |world, _| world.etcd.members.as_mut().unwrap().value.truncate(2)),
+        ("has not reported its state", |world, _| world.peers.get_mut(&node(3)).unwrap().alive = false),
+        ("is not serving", |world, _| word(world).progress.as_mut().unwrap().serves = false),
+        ("serving for only 5 s", |world, _| world.peers.get_mut(&node(3)).unwrap().steady_since = ago(5)),
+        ("899 raft entries behind", |world, _| word(world).progress.as_mut().unwrap().index = 1),
+        ("is still a learner", |world, _| world.etcd.members.as_mut().unwrap().value[2].learner = true),
+        ("leader for only 7 s", |world, _| world.etcd.listening_since = Some(ago(7))),
+        ("quorum: 1 of 2 voters", |world, _| world.etcd.members.as_mut().unwrap().value.truncate(2)),
         ("epoch 1 is pausing", |world, _| world.recall.lineage.as_mut().unwrap().state = LineageState::Pausing),
     ];
     for (said, trouble) in troubles {
@@ -206,12 +206,12 @@ fn what_is_in_the_way_is_named() {
     world.etcd.members.as_mut().unwrap().value.retain(|listed| listed.id == other);
     world.peers.clear();
     let refused = operator::defragment(&world, other).unwrap_err();
-    assert!(refused.to_string().contains("has not told how it is"), "{refused}");
+    assert!(refused.to_string().contains("has not reported its state"), "{refused}");
     // It would answer nothing until its archive is stored.
     let mut world = cluster(3);
     world.upkeep.archives = true;
     let refused = operator::defragment(&world, member(&world, 1)).unwrap_err();
-    assert!(refused.to_string().contains("is being archived"), "{refused}");
+    assert!(refused.to_string().contains("is taking a snapshot"), "{refused}");
     assert!(operator::defragment(&world, member(&world, 2)).is_ok(), "another member is");
 }
 

@@ -1,4 +1,4 @@
-//! S1, S13 without a store: who may found what, and how vows that rule each other out come to an end.
+//! S1, S13: bootstrap votes without a store, and how conflicting votes are resolved.
 
 use crate::worlds::{self, lineage, meet, node, word};
 use e2d_core::action::Action;
@@ -111,13 +111,13 @@ fn vows_that_rule_each_other_out_are_bridged() {
     let report = |world: &World| plan::plan(world).report.to_string();
     // 1 and 2 wait for 3, which may not follow them; 4 and 5 have vowed nothing.
     let kept = disk(1, own, &[(2, Some(low.clone())), (3, Some(high.clone())), (4, None), (5, None)]);
-    assert_eq!(report(&kept), format!("vows: waits: {}", Reason::AnothersTurn(node(3))));
+    assert_eq!(report(&kept), format!("vows: waiting (WaitingForPeer): {}", Reason::AnothersTurn(node(3))));
     let proposed = |others: &[(usize, Option<Vow>)]| noted(&disk(1, own, others)).unwrap().vows.pop().unwrap();
     assert_eq!(proposed(&[(2, Some(low.clone())), (3, Some(high.clone())), (4, None)]), vow(2, &[1, 2, 4]));
     let both = [(2, Some(low.clone())), (3, Some(high.clone())), (4, Some(high.clone()))];
     assert_eq!(proposed(&both), vow(2, &[1, 3, 4]));
     let none = disk(1, own, &[(4, Some(high.clone())), (5, Some(high))]);
-    assert_eq!(report(&none), format!("vows: waits: {}", Reason::VowsConflict));
+    assert_eq!(report(&none), format!("vows: waiting (BootstrapConflict): {}", Reason::VowsConflict));
 }
 
 /// S13: a founder that never ran, of whose fellows none can found with it any more, is free again: its promise is worth

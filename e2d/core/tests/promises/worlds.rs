@@ -1,4 +1,4 @@
-//! Worlds as plain tests begin with them, and what they are made of.
+//! Fixture worlds and their building blocks.
 
 use e2d_core::id::{ArchiveId, BootId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use e2d_core::lineage::{Claim, ClaimKind, FORMAT, Founder, Lineage, LineageState, Recorded, Source};

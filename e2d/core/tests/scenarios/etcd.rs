@@ -1,4 +1,4 @@
-//! Clusters of etcd, as far as a story needs them: who is a member, who leads, who could commit.
+//! A minimal etcd model for scenarios: membership, leadership and quorum.
 
 use crate::host::Host;
 use e2d_core::action::{Cluster as Founds, Launch};

@@ -1,4 +1,4 @@
-//! One machine: its disk, its etcd, and the world of its e2d while that runs.
+//! One scenario machine with its disk, etcd and e2d.
 
 use crate::store::Access;
 use e2d_core::id::{BootId, ClusterId, MemberId};

@@ -1,9 +1,7 @@
-//! Stories: a script of what happens to a few machines, and beside it, as a golden file, what each node then
-//! plans, does, waits for, and why.
+//! Scripted scenarios, with each node's actions and waits in golden files.
 //!
-//! `NAME.txt` is the script, and its verbs are in [`story`]; `NAME.golden` is what an operator would read. After a
-//! change that is meant, `UPDATE_GOLDEN=1 cargo test -p e2d-core --test scenarios` writes the golden files anew, and
-//! their difference is part of the review.
+//! `NAME.txt` is the script (see [`story`]) and `NAME.golden` its output. After an intended change, regenerate with
+//! `UPDATE_GOLDEN=1 cargo test -p e2d-core --test scenarios` and review the diff.
 
 #[cfg(test)]
 mod etcd;
@@ -36,8 +34,8 @@ mod tests {
         let differs = told.lines().zip(expected.lines()).find(|(told, expected)| told != expected);
         assert!(
             told == expected,
-            "{name} is told otherwise now, first at {differs:?}:\n{told}\n\
-             if that is meant: UPDATE_GOLDEN=1 cargo test -p e2d-core --test scenarios"
+            "{name} differs from its golden file, first at {differs:?}:\n{told}\n\
+             if intended: UPDATE_GOLDEN=1 cargo test -p e2d-core --test scenarios"
         );
     }
 

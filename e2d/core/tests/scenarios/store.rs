@@ -1,4 +1,4 @@
-//! A store: the lineage object, changed by compare-and-swap, and archives.
+//! A minimal backup store: snapshots, and the lineage object under compare-and-swap.
 
 use e2d_core::id::Epoch;
 use e2d_core::lineage::Lineage;

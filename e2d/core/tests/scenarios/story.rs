@@ -1,26 +1,25 @@
-//! The script language: one line is one thing that happens, and what it leads to is written below it.
+//! The scenario script interpreter. Each line is one command, and its output follows it.
 //!
-//! | verb | what happens |
+//! | command | effect |
 //! |---|---|
-//! | `size N`, `store shared\|private\|none` | what is configured; first of all |
-//! | `boot N…` | machines get power, with the disks that they have |
-//! | `kill N…` | machines lose power |
-//! | `wipe N…` | machines lose power and their disks; `boot` starts them on new ones |
-//! | `deny N…`, `away N…`, `open N…` | the store refuses them, does not answer them, serves them |
-//! | `forget-lineage` | somebody deletes the lineage object |
-//! | `cut-gossip N…`, `cut-peers N…`, `heal N…` | their gossip, or their etcd's peer port, is cut off; all is whole again |
-//! | `keep N`, `set-back N` | a copy of the disk is made; the machine comes back with it |
-//! | `copy N to M` | machine M gets a copy of N's disk |
-//! | `damage N`, `hide N`, `show N` | etcd's data is damaged; the data directory cannot be read, or can be again |
-//! | `plain-etcd N…` | the disks hold a cluster of plain etcd, which no e2d has run on |
-//! | `write N` | the cluster takes N writes |
-//! | `lag N M` | etcd on machine N lacks M entries |
-//! | `room N M` | M MiB are known to be free on machine N's disk |
-//! | `hold TEXT`, `release` | an operator forbids all changes, or allows them again |
-//! | `advance Ns` | time passes and nobody plans: what is well is seen to be well |
-//! | `run Ns` | everybody plans four times a second, and does it; each act is written down |
-//! | `plan N…` | what a node would do now, and why |
-//! | `status` | how everything stands |
+//! | `size N`, `store shared\|private\|none` | configures the cluster; must come first |
+//! | `boot N…`, `kill N…` | powers machines on or off |
+//! | `wipe N…` | powers machines off and erases their disks |
+//! | `deny N…`, `away N…`, `open N…` | makes the store deny access, time out or work |
+//! | `forget-lineage` | deletes the lineage object |
+//! | `cut-gossip N…`, `cut-peers N…`, `heal N…` | blocks the gossip or raft port, or unblocks both |
+//! | `keep N`, `set-back N` | saves a copy of the disk, or rolls back to it |
+//! | `copy N to M` | clones N's disk to machine M |
+//! | `damage N`, `hide N`, `show N` | corrupts etcd's data, or makes the data directory unreadable or readable |
+//! | `plain-etcd N…` | installs an etcd cluster without e2d |
+//! | `write N` | commits N writes |
+//! | `lag N M` | puts member N behind by M entries |
+//! | `room N M` | sets N's free disk space to M MiB |
+//! | `hold TEXT`, `release` | sets or releases a hold |
+//! | `advance Ns` | advances time and refreshes observations, without planning |
+//! | `run Ns` | plans and applies four times a second, printing each action |
+//! | `plan N…` | prints the nodes' plans |
+//! | `status` | prints the state of the store, nodes and etcd |
 
 use crate::etcd::{self, Cluster, Clusters};
 use crate::host::{Disk, Host};
@@ -181,7 +180,7 @@ impl Story {
             }
             "hide" => host.readable = false,
             "show" => host.readable = true,
-            _ => panic!("{verb} is no verb"),
+            _ => panic!("unknown command {verb}"),
         }
     }
 
@@ -389,16 +388,17 @@ impl Story {
                     lineage.members.len()
                 )
             });
-            lines.push(format!("store: {object}; {} archives", store.archives.len()));
+            lines.push(format!("store: {object}; {} snapshots", store.archives.len()));
         }
         for host in self.hosts.values() {
             let node =
                 host.disk.identity.as_ref().map_or("no identity".to_owned(), |identity| identity.node.to_string());
-            let etcd = host.etcd.map_or("etcd stopped".to_owned(), |gate| format!("etcd runs {gate}"));
+            let etcd = host.etcd.map_or("etcd stopped".to_owned(), |gate| format!("etcd {gate}"));
             let power = if host.world.is_some() { "on" } else { "off" };
             let epoch = host.disk.state.place.map_or(String::new(), |place| format!(" of epoch {}", place.epoch));
             let phase = format!("{:?}", host.disk.state.phase).to_lowercase();
-            let aside = if host.quarantined > 0 { format!(", {} set aside", host.quarantined) } else { String::new() };
+            let aside =
+                if host.quarantined > 0 { format!(", {} quarantined", host.quarantined) } else { String::new() };
             lines.push(format!("node {}: {power}, {node}, {phase}{epoch}, {etcd}{aside}", host.n));
         }
         for cluster in self.clusters.values().filter(|cluster| cluster.leader.is_some()) {
