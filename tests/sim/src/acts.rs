@@ -1,9 +1,7 @@
-//! What each act does to the simulated world, in the steps in which a shell does it.
+//! Applies actions to the simulation in the same stages as the daemon.
 //!
-//! An act on the own disk takes effect at one moment, and its process learns of it at a later one: a
-//! crash before the first leaves nothing, a crash between the two leaves what is durable and nobody
-//! knows. A change through etcd is proposed, and answered when it is committed, or never. A write to the
-//! store lands whoever still waits for the reply.
+//! A disk write takes effect before its process learns the result, so a crash can fall in between. An etcd change is
+//! answered when it commits, or never. A store write lands even if its sender has died.
 
 pub mod data;
 pub mod members;
@@ -180,8 +178,11 @@ pub fn go_on(sim: &mut Sim, step: Step) {
 fn propose(sim: &mut Sim, act: Act) {
     // A frozen machine must not carry out what was right before it froze.
     let is_late = sim.queue.now().since(act.begun) > TOO_LATE && sim.setup.mutant != Some(Mutant::LateEviction);
-    let proposed =
-        if is_late { Err("too late to be sent".to_owned()) } else { members::propose(sim, act.host, &act.action) };
+    let proposed = if is_late {
+        Err("the action expired before it was sent".to_owned())
+    } else {
+        members::propose(sim, act.host, &act.action)
+    };
     match proposed {
         Ok(proposal) => then(sim, Duration::from_millis(20), act, Stage::Await(proposal)),
         Err(why) => then(sim, Duration::from_millis(5), act, Stage::Done(Outcome::Failed(why))),
@@ -240,7 +241,7 @@ fn land(sim: &mut Sim, act: &Act) -> Outcome {
             let late = sim.millis(500, 20_000);
             then(sim, late, Act { boot: BootId(0), ..act.clone() }, Stage::Write);
         }
-        return timed_out(sim, "the store did not answer");
+        return timed_out(sim, "store unreachable");
     }
     let store = sim.hosts[h].store;
     let written = if mutant == Some(Mutant::UnconditionalWrite) {
@@ -256,7 +257,7 @@ fn land(sim: &mut Sim, act: &Act) -> Outcome {
     if sim.hosts[h].lossy {
         return timed_out(sim, "the reply was lost");
     }
-    written.map_or_else(|_| Outcome::Failed("somebody else wrote first".into()), |()| Outcome::Ok)
+    written.map_or_else(|_| Outcome::Failed("conditional write failed".into()), |()| Outcome::Ok)
 }
 
 fn timed_out(sim: &Sim, why: &str) -> Outcome {

@@ -1,4 +1,4 @@
-//! A client that writes all the time and remembers every acknowledgement.
+//! A client that writes continuously and records every acknowledgement.
 
 use crate::ledger::Pending;
 use crate::raft::{Entry, Op};

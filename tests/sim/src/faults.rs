@@ -1,8 +1,7 @@
-//! What breaks, and how it is mended.
+//! The injectable faults and their repairs.
 //!
-//! Clock skew is not among them: processes have monotonic clocks that began at different moments, and
-//! the core never sees a wall clock. A crash between a durable write and the act that it names is not
-//! either: an act takes time, and any death may fall into it.
+//! Clock skew needs no fault, because the core never reads a wall clock. Neither does a crash in the middle of an
+//! action: actions take time, and any kill can interrupt one.
 
 pub mod forgive;
 pub mod schedule;
@@ -240,7 +239,7 @@ fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
             process.world.entropy = entropy;
             operator::end(&process.world, will, &lost, "an operator").map_err(|refused| refused.to_string())
         }
-        _ => Err("nobody answers".to_owned()),
+        _ => Err("e2d is down or busy".to_owned()),
     };
     match ordered {
         Ok(action) => {

@@ -1,4 +1,4 @@
-//! One process's gossip: the engine that ships, and what of it was passed on already.
+//! Wraps the real gossip engine for one process and tracks which items were delivered.
 
 use e2d_core::id::{BootId, LineageId, NodeId, Nonce};
 use e2d_core::time::Moment;

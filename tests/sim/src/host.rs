@@ -1,4 +1,4 @@
-//! One machine: its volume, its etcd, its e2d.
+//! One simulated machine with its disk, etcd and e2d.
 
 use crate::divergence::Hashing;
 use crate::gossip::Gossip;

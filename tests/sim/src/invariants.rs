@@ -1,8 +1,7 @@
-//! What must hold: one file a promise.
+//! The invariants, one per file. Each file states what its check misses.
 //!
-//! What can be seen at any moment is checked after every heartbeat of etcd, which is the only moment at
-//! which a model of etcd changes by itself; what concerns one act is checked where it takes effect. Each
-//! file says what its check cannot see.
+//! State invariants run after every etcd heartbeat, the only time the model changes on its own. Action invariants run
+//! when the action takes effect.
 
 pub mod below_quorum;
 pub mod comes_back;

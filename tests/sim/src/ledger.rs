@@ -1,4 +1,4 @@
-//! What really happened, as no node knows it: the ground that the invariants stand on.
+//! The ground truth that invariants are checked against. Nodes cannot see it.
 
 use crate::raft::{Disk, Write};
 use crate::setup::Begin;

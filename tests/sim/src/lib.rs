@@ -1,9 +1,11 @@
-//! A deterministic world of nodes, gossip, etcd and store, and the promises held against it.
+//! A deterministic simulator of e2d clusters, with invariant checks.
 //!
-//! One seed is one story: the same seed gives the same events, bit for bit. The nodes run the core and
-//! the gossip engine that ship; etcd, store, disks and network are models. A **safety phase** breaks
-//! things while the invariants are checked; then a **liveness phase** mends everything, and all must
-//! heal. What it does not show: the shell between core and system, which the real-process tests have.
+//! A seed always produces the same events. Nodes run the real core and gossip engine; etcd, the backup store, disks and
+//! network are models. A **safety phase** injects faults while invariants are checked. A **liveness phase** then clears
+//! the faults, and the cluster must heal.
+//!
+//! Limitations: the daemon's IO is covered only by the real-process tests. Restore drills are not simulated, because
+//! disk space is not modelled.
 
 pub mod acts;
 pub mod client;

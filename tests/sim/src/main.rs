@@ -1,6 +1,4 @@
-//! `e2d-sim [--seeds N] [--from S] [--story T] [--mutant M]`: runs seeds, and says which failed.
-//!
-//! `--seed S` tells the story of one seed; `--soak HOURS` is the long run without deaths.
+//! The simulator's command line: runs a range of seeds, traces one seed, or runs the soak test.
 
 use e2d_sim::faults::stories::{self, Story};
 use e2d_sim::invariants::comes_back::End;
@@ -13,6 +11,20 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::mpsc;
 use std::time::{Duration, Instant};
+
+const USAGE: &str = "\
+Simulate e2d clusters under faults and check their invariants
+
+Usage: e2d-sim [OPTIONS]
+
+Options:
+      --seeds <N>      Number of seeds to run [default: 200]
+      --from <SEED>    First seed [default: 0]
+      --seed <SEED>    Run one seed and print its trace
+      --story <NAME>   Run a scenario instead of random faults
+      --mutant <NAME>  Inject a deliberate bug
+      --soak <HOURS>   Run the soak test for this many simulated hours
+  -h, --help           Print help";
 
 struct Arguments(Vec<String>);
 
@@ -50,6 +62,10 @@ impl Arguments {
 fn main() -> io::Result<()> {
     let arguments = Arguments(std::env::args().skip(1).collect());
     let mut out = io::stdout().lock();
+    if arguments.0.iter().any(|argument| argument == "--help" || argument == "-h") {
+        let mutants = Mutant::ALL.map(|(mutant, _)| mutant);
+        return writeln!(out, "{USAGE}\n\nScenarios: {:?}\n\nMutants: {mutants:?}", stories::ALL);
+    }
     let failed = if let Some(hours) = arguments.number("--soak") {
         run_long(&mut out, hours)?
     } else if let Some(seed) = arguments.number("--seed") {
@@ -69,7 +85,12 @@ fn tell(out: &mut impl Write, arguments: &Arguments, seed: u64) -> io::Result<u6
         writeln!(out, "{line}")?;
     }
     let failed = u64::from(matches!(outcome.end, End::Broken(_)));
-    writeln!(out, "{:?}; {} writes acknowledged", outcome.end, outcome.acks)?;
+    let result = match outcome.end {
+        End::Healed => "healed".to_owned(),
+        End::Person(why) => format!("operator action required: {why}"),
+        End::Broken(why) => format!("FAILED: {why}"),
+    };
+    writeln!(out, "{result}; {} writes acknowledged", outcome.acks)?;
     writeln!(out, "{} passed, {failed} failed", 1 - failed)?;
     Ok(failed)
 }
@@ -78,12 +99,12 @@ fn run_long(out: &mut impl Write, hours: u64) -> io::Result<u64> {
     let soaked = soak(1, Duration::from_secs(hours * 3600));
     writeln!(
         out,
-        "{hours} simulated hours, 3 nodes, 10 % loss, {} freezes of 5 s, removal after 10 s of silence: \
+        "{hours} simulated hours, 3 nodes, 10 % loss, {} freezes of 5 s, 10 s failure timeout: \
          {} false suspicions, {} live members removed",
         soaked.freezes, soaked.false_suspicions, soaked.evictions
     )?;
     if let Some(broken) = &soaked.broken {
-        writeln!(out, "{broken}\n  repeat: cargo xtask sim --soak {hours}")?;
+        writeln!(out, "{broken}\n  reproduce: cargo xtask sim --soak {hours}")?;
     }
     let failed = u64::from(soaked.broken.is_some() || soaked.evictions > 0);
     writeln!(out, "{} passed, {failed} failed", 1 - failed)?;
@@ -124,14 +145,14 @@ fn run_many(out: &mut impl Write, arguments: &Arguments) -> io::Result<u64> {
             End::Person(_) => persons += 1,
             End::Broken(why) => {
                 failed += 1;
-                writeln!(out, "seed {seed}: {why}\n  repeat: {}", arguments.repeat(seed))?;
+                writeln!(out, "seed {seed}: {why}\n  reproduce: {}", arguments.repeat(seed))?;
             }
         }
         Ok(())
     })?;
     let seconds = begun.elapsed().as_secs_f64();
     let rate = seeds as f64 / seconds;
-    writeln!(out, "{seeds} seeds in {seconds:.1} s ({rate:.0} a second): {persons} wait for a person")?;
+    writeln!(out, "{seeds} seeds in {seconds:.1} s ({rate:.0} per second): {persons} require operator action")?;
     writeln!(out, "{acks} writes acknowledged, {restores} restores, {evictions} removals")?;
     writeln!(out, "{} passed, {failed} failed", seeds - failed)?;
     Ok(failed)

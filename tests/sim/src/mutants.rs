@@ -1,7 +1,7 @@
-//! Known bugs, put back: each must be caught by an invariant. None of them is in the code that ships.
+//! Deliberate bugs, each of which an invariant must catch.
 //!
-//! A bug is put in by lying to a node about its world before it plans ([`lies`]), by bending what its
-//! acts do ([`bends`]), or by a wrong store or a wrong etcd, where the model is asked which it is.
+//! A mutant falsifies a node's observations ([`lies`]), alters its actions ([`bends`]), or changes the store or etcd
+//! model.
 
 pub mod bends;
 pub mod lies;

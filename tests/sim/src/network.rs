@@ -1,8 +1,7 @@
-//! The network between the machines: which links are cut, one way each, and how much is lost.
+//! The network model: one-way partitions and packet loss.
 //!
-//! Gossip's datagrams are delayed, reordered by that, and lost; its streams need both directions, and
-//! loss only makes them slower. etcd's traffic is as whole as its links. Either can be cut off alone, as
-//! a firewall does that knows one port and not the other.
+//! Gossip datagrams are delayed, reordered and dropped. Gossip streams need both directions, and loss only slows them.
+//! Raft traffic is affected only by partitions. The gossip and raft ports can be blocked separately.
 
 use e2d_core::time::Moment;
 use std::collections::BTreeSet;

@@ -1,4 +1,4 @@
-//! The event queue: virtual time, and ties broken by the order of arrival.
+//! The event queue, ordered by virtual time and then by insertion.
 
 use e2d_core::time::Moment;
 use std::collections::BTreeMap;

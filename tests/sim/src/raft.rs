@@ -1,12 +1,10 @@
-//! A model of etcd: what its members keep on their disks, and what they may do with it.
+//! A coarse model of etcd's raft.
 //!
-//! It is raft at a coarse grain. Logs, terms and votes are per disk and durable; a leader appends,
-//! reaches whom the network lets it reach, and commits what a majority holds; an election is won by a
-//! candidate whose log is as new as those of a majority that it reaches. Nothing here knows what is
-//! "right": an amnesiac voter, a disk set back, or two clusters with one id do the damage here that
-//! they do in etcd. Left out: reordering inside one exchange, snapshots (a lagging log is sent whole,
-//! in portions), read leases, and etcd's refusal of reconfigurations that would lose a quorum, so that
-//! our own veto stands alone.
+//! Logs, terms and votes are durable per disk. A leader replicates to reachable members and commits what a majority
+//! holds. A wiped voter, a rolled-back disk or a duplicate cluster ID does the same damage as in etcd.
+//!
+//! Not modelled: reordering within an exchange, raft snapshots (logs are sent in portions) and read leases. etcd's
+//! quorum check on removals is left out, so that e2d's own check is tested.
 
 use e2d_core::id::{ClusterId, MemberId, Nonce, Revision};
 use std::collections::{BTreeMap, BTreeSet};

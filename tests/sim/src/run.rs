@@ -1,4 +1,4 @@
-//! One seed: faults on and invariants watched, then faults off and everything must heal.
+//! Runs one seed: the safety phase with faults, then the liveness phase without.
 
 use crate::faults::Fault;
 use crate::faults::stories::Story;
@@ -103,7 +103,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
 
 /// Faults off: power, links, store and disks are whole, and everybody runs.
 fn mend(sim: &mut Sim) {
-    sim.note(|| "-- mended".into());
+    sim.note(|| "-- faults cleared".into());
     let now = sim.queue.now();
     sim.network.loss = 0;
     sim.network.heal(now);

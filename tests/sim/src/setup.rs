@@ -1,4 +1,4 @@
-//! What a seed stands for: how many machines there are, what they begin with, and what they share.
+//! Derives the cluster size, initial data and store layout from a seed.
 
 use crate::faults::stories::Story;
 use crate::mutants::Mutant;

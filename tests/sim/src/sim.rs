@@ -1,8 +1,7 @@
-//! The world: machines, their network, the store, and the one queue in which everything happens.
+//! The simulation state and its event loop.
 //!
-//! Nothing in it reads a clock or any randomness but the seed's, so one seed is one story. Each process
-//! has a monotonic clock of its own that began somewhere else; a wall clock that is wrong cannot be
-//! shown here, because the core never sees one.
+//! All time and randomness come from the event queue and the seed. Each process has a monotonic clock with its own
+//! origin. Wall-clock skew is not modelled, because the core never reads a wall clock.
 
 pub mod planner;
 pub mod power;
@@ -161,7 +160,7 @@ impl Sim {
     /// Notes the first broken promise.
     pub fn breach(&mut self, promise: &str, what: &str) {
         if self.broken.is_none() {
-            let text = format!("{promise} broken at {:.3} s: {what}", self.elapsed().as_secs_f64());
+            let text = format!("{promise} violated at {:.3} s: {what}", self.elapsed().as_secs_f64());
             self.note(|| text.clone());
             self.broken = Some(text);
         }

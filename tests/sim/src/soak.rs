@@ -1,5 +1,4 @@
-//! A long run without deaths: datagrams are lost, machines freeze for a moment, and nobody may be
-//! removed for it (T3).
+//! The soak test: packet loss and short freezes must never evict a live member (T3).
 
 use crate::faults::Fault;
 use crate::faults::stories::Story;

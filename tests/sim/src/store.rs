@@ -1,9 +1,7 @@
-//! A model of the store: one lineage object under compare-and-swap, archives, and what was recorded after them.
+//! A model of the backup store: the lineage object under compare-and-swap, snapshots and deltas.
 //!
-//! It is strongly consistent to whoever writes; a look may show it as it was a moment ago. Each node
-//! may be cut off from it, be told "denied", or wait long; replies may be lost; a write may land long
-//! after its sender gave up on it. All that is decided by the caller, who knows whom it is for. An
-//! archive keeps, beside what it holds, what it ought to hold: the truth that a wrong store hides.
+//! Writes are strongly consistent and reads may be stale. The caller injects outages, denials, latency, lost replies
+//! and late writes. Each snapshot also keeps its correct contents for the invariants.
 
 use crate::raft::{Keys, Write};
 use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, Nonce, Revision};

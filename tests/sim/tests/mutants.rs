@@ -1,8 +1,7 @@
-//! Every known bug is caught by an invariant when it is put back, and the stories in which they show pass without them.
+//! Every mutant is caught by an invariant, and every scenario passes without one.
 //!
-//! A test that cannot fail shows nothing: these show that the invariants can. Each line names the promises of which one
-//! must be seen to break, and a seed known to show it. If a change to the simulator invalidates that seed, the test searches
-//! for another and prints it (`--success-output final`).
+//! Each line names the guarantees of which one must fail, and a seed that shows it. If a simulator change invalidates
+//! the seed, the test finds and prints another (`--success-output final`).
 #![cfg(test)]
 
 use e2d_sim::faults::stories::{self, Story};

@@ -1,4 +1,4 @@
-//! The seeds that once failed pass.
+//! Regression seeds and determinism.
 
 use e2d_sim::invariants::comes_back::End;
 use e2d_sim::run::run_setup;

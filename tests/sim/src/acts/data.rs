@@ -1,4 +1,4 @@
-//! Acts on the own data: etcd is started, an archive is restored, an archive is taken.
+//! Actions on local data: starting etcd, and taking or restoring a snapshot.
 
 use super::Outcome;
 use crate::invariants;
@@ -72,14 +72,14 @@ impl Effect {
         let host = &sim.hosts[h];
         let (Some(process), Some(disk)) = (&host.process, &host.volume.data) else { return failed("no data") };
         let (Some(place), Some(node)) = (process.world.state.place, process.world.node()) else {
-            return failed("no place");
+            return failed("not a member");
         };
         if !host.access.answers() {
-            return failed("the store did not answer");
+            return failed("store unreachable");
         }
         let local = unfenced.then_some(&disk.applied);
         let Some(keys) = local.or_else(|| sim.serving(h)).map(|applied| applied.keys.clone()) else {
-            return failed("etcd did not answer");
+            return failed("etcd unavailable");
         };
         let newest = sim.store(h).lineage().map(|lineage| lineage.epoch);
         let seen = ArchiveSeen {
@@ -113,7 +113,7 @@ impl Effect {
             return Outcome::Failed("no data".into());
         };
         if !host.access.answers() || host.volume.damaged {
-            return Outcome::Failed("the store did not answer, or the disk".into());
+            return Outcome::Failed("store unreachable or disk damaged".into());
         }
         let known = sim.setup.mutant == Some(Mutant::CommittedAlone);
         let (keys, (term, index)) = (if known { disk.applied.keys.clone() } else { disk.whole() }, disk.last());
@@ -138,7 +138,7 @@ impl Effect {
     pub(super) fn read_back(sim: &Sim, h: usize, id: ArchiveId) -> Outcome {
         match sim.store(h).archive(id) {
             Some(archive) if sim.hosts[h].access.answers() && !archive.damaged => Outcome::Archived(id),
-            _ => Outcome::Failed("the store did not answer, or the archive is damaged".into()),
+            _ => Outcome::Failed("store unreachable or snapshot damaged".into()),
         }
     }
 
@@ -146,7 +146,7 @@ impl Effect {
     pub(super) fn import(sim: &mut Sim, h: usize) -> Outcome {
         let (store, now, lineage) = (sim.hosts[h].store, sim.queue.now(), LineageId(sim.rng.random()));
         let Some(keys) = sim.stores[store].old.clone().filter(|_| sim.hosts[h].access.answers()) else {
-            return Outcome::Failed("the store did not answer, or has no old backup".into());
+            return Outcome::Failed("store unreachable or no backup to import".into());
         };
         let seen = ArchiveSeen {
             id: ArchiveId(Digest([0; 32])),
@@ -169,14 +169,14 @@ fn try_restore(sim: &mut Sim, h: usize, source: &Source, launch: &Launch) -> Out
     let failed = |why: &str| Outcome::Failed(why.into());
     let (mutant, store) = (sim.setup.mutant, sim.store(h));
     if !sim.hosts[h].access.answers() {
-        return failed("the store did not answer");
+        return failed("store unreachable");
     }
     let newest = store.archives.iter().max_by_key(|archive| (archive.seen.epoch, archive.seen.revision));
     let named = if mutant == Some(Mutant::NewestArchiveEach) { newest } else { store.archive(source.archive) };
-    let Some(archive) = named else { return failed("no such archive") };
+    let Some(archive) = named else { return failed("no such snapshot") };
     let believes = matches!(mutant, Some(Mutant::NothingVerified | Mutant::PointerFirst));
     if archive.damaged && !believes {
-        return failed("the archive's digest does not fit");
+        return failed("snapshot checksum mismatch");
     }
     let now = sim.queue.now();
     let (id, mut keys) = (archive.seen.id, store.replay(archive, archive.keys.clone(), source.revision, now));

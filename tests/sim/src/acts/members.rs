@@ -1,4 +1,4 @@
-//! Acts that go through etcd's log: the marker, and changes of the membership.
+//! Actions that go through raft: the restore marker and membership changes.
 
 use super::Outcome;
 use crate::invariants;

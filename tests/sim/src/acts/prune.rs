@@ -1,4 +1,4 @@
-//! Backups that no rule keeps are deleted, by clocks that may be wrong.
+//! Prunes expired backups, using clocks that may be wrong.
 
 use super::Outcome;
 use crate::invariants;
@@ -34,7 +34,7 @@ pub(super) fn prune(sim: &mut Sim, h: usize) -> Outcome {
         sim.stores[s].prune(&lineage, found_at, wrong, &rules());
     }
     let gone = before - sim.stores[s].archives.len();
-    sim.note(|| format!("host{h} deletes {gone} of {before} archives"));
+    sim.note(|| format!("host{h} prunes {gone} of {before} snapshots"));
     invariants::outlive::pruned(sim, s);
     Outcome::Ok
 }

@@ -1,8 +1,7 @@
-//! What a fault took that nobody can give back: it is not held against anybody.
+//! Exempts unavoidable data loss from the invariants.
 //!
-//! A disk that goes back in time takes acknowledged writes with it. Where a majority that lacks a write
-//! could now lead, and no peer that must answer remembers better, nobody could know. So is what no disk
-//! and no store holds any more.
+//! A write is exempt if no disk or store holds it any more, or if rolled-back disks form a majority and no peer that
+//! must answer can detect the rollback.
 
 use crate::sim::Sim;
 use e2d_core::id::{ClusterId, MemberId, Revision};

@@ -1,4 +1,4 @@
-//! A schedule of faults, drawn from the seed.
+//! Generates a random fault schedule from the seed.
 
 use super::Fault;
 use crate::sim::{Event, Sim};

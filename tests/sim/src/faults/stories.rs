@@ -1,7 +1,6 @@
-//! Schedules that lead to one kind of trouble, for what a plain draw would seldom meet.
+//! Scenarios for failures that a random schedule rarely produces.
 //!
-//! A story is a setup and a course of events whose moments still vary with the seed. The right program
-//! passes all of them: they are run without a bug as well as with one.
+//! Each has a fixed setup and sequence, with timing that varies by seed. All must pass without a mutant.
 
 use super::Fault;
 use super::schedule::{Drawn, plan, schedule};

@@ -1,8 +1,7 @@
-//! S4: no act of ours takes a member away if the rest could then not commit.
+//! S4: e2d never takes a member away if that would break quorum.
 //!
-//! A removal, an identity that is given up with its data, and a stop for a newer epoch are judged by
-//! what is true, with a few seconds' grace for what nobody can know yet. What is not seen: stops to
-//! reopen after a restore, where nobody was served before; an operator's own order to stop.
+//! Covers removals, retired node IDs and fencing, with a few seconds' grace for undetected failures. Not checked:
+//! restarts after a restore, and stops that an operator requests.
 
 use crate::ledger;
 use crate::sim::Sim;
@@ -22,7 +21,7 @@ pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     let present = voters.iter().filter(|id| **id == disk.member || !is_absent(sim, **id)).count();
     let count = voters.len();
     if !quorum::reached(present, count) {
-        sim.breach("S4", &format!("host{h} removes member {member}: {present} of {count} voters are left to commit"));
+        sim.breach("S4", &format!("host{h} removes member {member}, leaving {present} of {count} voters healthy"));
     }
 }
 
@@ -71,7 +70,7 @@ pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     let live = sim.ledger.live.get(&place.epoch) == Some(&disk.cluster);
     let lived = sim.ledger.served.contains(&disk.cluster) || (live && voters > 1);
     if !over && is_member && lived && !quorum::reached(others, voters) {
-        let why = format!("host{h} gives its data up: {others} of {voters} disks of its cluster are left");
+        let why = format!("host{h} discards its data, leaving {others} of {voters} disks");
         sim.breach("S4", &why);
     }
 }
@@ -88,6 +87,6 @@ pub fn stops(sim: &mut Sim, h: usize, why: &StopReason) {
     let vowed = !sim.setup.has_store;
     if !claimed && !vowed {
         let live = sim.store(h).lineage().map(|lineage| lineage.state == LineageState::Live);
-        sim.breach("S4", &format!("host{h} stops its etcd for a newer epoch, and there is none (live: {live:?})"));
+        sim.breach("S4", &format!("host{h} is fenced, but no newer epoch exists (live: {live:?})"));
     }
 }

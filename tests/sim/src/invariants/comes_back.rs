@@ -1,10 +1,8 @@
-//! S13: it comes back by itself.
+//! S13: the cluster heals automatically.
 //!
-//! Judged in the liveness phase, when all faults are mended but for machines that are gone for good: one
-//! cluster of N voters serves clients, every member runs, the record in the store is right, and every
-//! machine that is there takes part or stands by. Where a person is needed, the reason must be one of
-//! those that only a person can judge, and it is worked out here from what is true. What is not seen:
-//! whether the bytes set aside in quarantine can be read.
+//! In the liveness phase, one cluster of N running voters must serve, the stored member list must be correct, and every
+//! remaining host must be a member or a spare. Waiting for an operator passes only if the ground truth justifies it.
+//! Not checked: whether quarantined data is readable.
 
 use super::{converges, one_cluster};
 use crate::faults::stories::Story;
@@ -69,10 +67,10 @@ pub fn judge(sim: &Sim) -> End {
         return End::Broken(format!("S13: not healed without an operator: {}", reports(sim)));
     }
     if sim.setup.begin == Begin::OldBackups {
-        return person("backups of another program, and no lineage");
+        return person("the store has backups that were not imported");
     }
     if sim.setup.sharing != Sharing::One && sim.hosts.iter().any(|host| host.refused.is_some()) {
-        return person("the stores are not one: refused");
+        return person("the nodes do not share one store");
     }
     let stored = sim.stores.first().and_then(|store| store.lineage());
     let told = sim.hosts.iter().filter_map(|host| host.volume.recall.lineage.as_ref());
@@ -102,18 +100,16 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
     }
     let dead = |url: &str| sim.hosts.iter().any(|host| host.gone && host.peer_url == url);
     if lineage.members.iter().any(|member| dead(&member.peer_url)) {
-        return Some("a member's machine is gone for good, and nobody stands in its place".into());
+        return Some("a member's host is permanently lost and has no replacement".into());
     }
     // A folder of its own goes with its machine; one store for all does not.
     let is_lost = |h: usize| sim.setup.sharing != Sharing::One && sim.hosts[h].gone;
     let stored = (0..sim.hosts.len()).any(|h| !is_lost(h) && sim.store(h).lineage().is_some());
     if sim.setup.has_store && !stored {
-        return Some(
-            "the lineage was deleted, or went with a machine's own folder, and no member can write it again".into(),
-        );
+        return Some("the lineage object is lost, and no member can rewrite it".into());
     }
     if let Some(strange) = lineage.members.iter().find(|member| member.node.is_none()) {
-        return Some(format!("member {} is away, and never ran under e2d", strange.member));
+        return Some(format!("member {} is down and was never managed by e2d", strange.member));
     }
     let readable = sim.stores.iter().flat_map(|store| &store.archives).any(|archive| !archive.damaged);
     let claimed = lineage.claim.source.filter(|_| lineage.state == LineageState::Forming);
@@ -128,20 +124,19 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
         archive.is_none_or(|archive| archive.damaged)
     });
     let lived = sim.setup.has_store && !sim.ledger.live.is_empty();
-    ((lived && !readable) || lost)
-        .then(|| "there is no archive that could be restored, or not the one that is named".into())
+    ((lived && !readable) || lost).then(|| "the snapshot to restore is missing or damaged".into())
 }
 
 fn too_few(sim: &Sim, cluster: ClusterId) -> Option<String> {
     let (could, voters) = ledger::intact(sim, cluster, None);
     if !quorum::reached(could, voters) {
-        return Some(format!("{could} of {voters} disks of cluster {cluster} are whole"));
+        return Some(format!("only {could} of {voters} disks of cluster {cluster} are intact"));
     }
     let newest = ledger::newest(sim, cluster)?;
     let whole = ledger::whole(sim, cluster, None);
     let ours = |name: &str| name.rsplit_once('-').is_some_and(|(_, id)| id.len() == 16);
     let strange = newest.applied.seats.iter().find(|(id, seat)| !whole.contains(id) && !ours(&seat.name));
-    strange.map(|(id, _)| format!("member {id} is away, and never ran under e2d"))
+    strange.map(|(id, _)| format!("member {id} is down and was never managed by e2d"))
 }
 
 fn birth_needs_person(sim: &Sim) -> Option<String> {
@@ -152,12 +147,12 @@ fn birth_needs_person(sim: &Sim) -> Option<String> {
         });
     }
     if sim.stores.iter().flat_map(|store| &store.archives).any(|archive| archive.seen.epoch > Epoch(0)) {
-        return Some("archives, and a lineage that somebody deleted and nobody remembers".into());
+        return Some("the store has snapshots, but every copy of the lineage object is lost".into());
     }
     let there = |node| sim.hosts.iter().any(|host| !host.gone && host.volume.node() == Some(node));
     let vows = sim.hosts.iter().filter(|host| !host.gone).flat_map(|host| &host.volume.state.vows);
     let broken = vows.flat_map(|vow| &vow.founders).any(|node| !there(*node));
-    broken.then(|| "a disk has vowed to found a cluster with one that is lost".into())
+    broken.then(|| "a bootstrap vote includes a lost node".into())
 }
 
 fn reports(sim: &Sim) -> String {

@@ -1,7 +1,6 @@
-//! S16: a node of an older epoch neither writes into the newer one nor speaks in it.
+//! S16: a node of an older epoch neither writes backups into a newer one nor joins its raft.
 //!
-//! Judged when an archive is kept, when etcd starts, and when the lineage object is written. What is
-//! not seen: deletions, which belong to retention.
+//! Checked at snapshots, etcd starts and lineage writes. Not checked: deletions (see `outlive`).
 
 use crate::sim::Sim;
 use e2d_core::id::Epoch;
@@ -11,7 +10,7 @@ use e2d_core::lineage::Lineage;
 pub fn archives(sim: &mut Sim, h: usize, epoch: Epoch) {
     let cluster = sim.hosts[h].volume.data.as_ref().map(|disk| disk.cluster);
     if sim.ledger.live.get(&epoch).is_some_and(|live| Some(*live) != cluster) {
-        sim.breach("S16", &format!("host{h} keeps an archive of another cluster in epoch {epoch}"));
+        sim.breach("S16", &format!("host{h} writes another cluster's snapshot into epoch {epoch}"));
     }
 }
 
@@ -25,7 +24,7 @@ pub fn starts(sim: &mut Sim, h: usize) {
         theirs.is_some_and(|theirs| theirs.wire == wire && theirs.cluster != cluster)
     });
     if let Some(other) = mixes {
-        sim.breach("S16", &format!("host{h} and host{other} are of two epochs, and of one name to each other"));
+        sim.breach("S16", &format!("host{h} and host{other} share a cluster ID across epochs"));
     }
 }
 

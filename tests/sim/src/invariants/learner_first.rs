@@ -1,8 +1,7 @@
-//! S10: nobody votes who has not caught up.
+//! S10: only a member that has caught up may vote.
 //!
-//! A promotion is judged when it is appended: the learner runs, and has applied nearly all that its
-//! leader has. And nobody has a vote who has never run, but for founders. What is not seen: how long a
-//! promotion's first commit then takes.
+//! A promoted learner must be running and nearly level with the leader. Only initial members vote before they have run.
+//! Not checked: commit latency after a promotion.
 
 use crate::raft::Op;
 use crate::sim::Sim;
@@ -41,6 +40,6 @@ pub fn check(sim: &mut Sim) {
         broken = broken.or(early.map(|(id, _)| *id));
     }
     if let Some(member) = broken {
-        sim.breach("S10", &format!("member {member} has a vote and has never run"));
+        sim.breach("S10", &format!("member {member} is a voter but has never run"));
     }
 }

@@ -1,8 +1,7 @@
-//! S2: an empty cluster begins only where there is nothing to lose.
+//! S2: an empty cluster starts only if no data can be lost.
 //!
-//! With a store, that is: no epoch was ever live, and there is no archive of anybody's. Without one,
-//! it is what can be seen: no machine in reach holds the data of a cluster that served. What is not
-//! seen: an empty cluster that nobody starts an etcd for, and one from before e2d that left no trace.
+//! With a store, no epoch was ever live and no snapshot exists. Without one, no reachable host has data of a cluster
+//! that served. Not checked: a bootstrap that never starts etcd, and a plain etcd cluster that left no trace.
 
 use crate::setup::Begin;
 use crate::sim::Sim;
@@ -14,7 +13,7 @@ use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
 pub fn written(sim: &mut Sim, lineage: &Lineage) {
     let birth = lineage.state == LineageState::Forming && lineage.claim.kind == ClaimKind::Birth;
     if birth && has_lived(sim, lineage.cluster_id(), lineage.claim.nonce) {
-        sim.breach("S2", "an empty cluster was claimed although one had lived");
+        sim.breach("S2", "an empty cluster was bootstrapped after an epoch had been live");
     }
 }
 
@@ -26,9 +25,9 @@ pub fn begins(sim: &mut Sim, h: usize, launch: &Launch) {
     let cluster = launch.place.cluster;
     let restores = sim.ledger.sources.get(&cluster).is_some_and(Option::is_some);
     if restores {
-        sim.breach("S2", &format!("host{h} starts an empty etcd in cluster {cluster}, which restores an archive"));
+        sim.breach("S2", &format!("host{h} starts an empty etcd in restored cluster {cluster}"));
     } else if has_lived(sim, cluster, launch.place.claim) && (sim.setup.has_store || is_in_sight(sim, h, cluster)) {
-        sim.breach("S2", &format!("host{h} starts an empty etcd, and another cluster has lived"));
+        sim.breach("S2", &format!("host{h} starts an empty etcd although another cluster has served"));
     }
 }
 

@@ -1,11 +1,7 @@
-//! S3: no acknowledged write is lost, and nothing older takes the place of what a quorum of disks
-//! holds.
+//! S3: no acknowledged write is lost, and older data never replaces a quorum of disks.
 //!
-//! A write counts as acknowledged when the client was told; it must then be in the log of whoever leads
-//! that cluster. After a restore, what the store held takes the place of what was acknowledged before:
-//! the rest died with the disks, which the second check vouches for, and the third for that all the store held was taken. What is not seen: writes that only
-//! disks held which a fault took back in time where nobody remembers better (see
-//! [`crate::faults::forgive`]).
+//! Every acknowledged write must be in the leader's log. A restore resets that baseline, provided that the disks were
+//! really lost and everything in the store was restored. Not checked: writes exempted by [`crate::faults::forgive`].
 
 use crate::ledger;
 use crate::raft::Write;
@@ -50,7 +46,7 @@ pub fn written(sim: &mut Sim, lineage: &Lineage) {
         let was_live = sim.ledger.live.get(&past.epoch) == Some(&past.cluster_id);
         if past.cluster_id != lineage.cluster_id() && quorum::reached(could, voters) && was_live {
             let (epoch, old) = (lineage.epoch, past.epoch);
-            sim.breach("S3", &format!("epoch {epoch} began while {could} of {voters} disks of epoch {old} are whole"));
+            sim.breach("S3", &format!("epoch {epoch} began with {could} of {voters} disks of epoch {old} intact"));
         }
     }
 }
@@ -64,7 +60,7 @@ fn keeps_everything(sim: &mut Sim, lineage: &Lineage) {
     let Pinned { archive, epoch, revision } = pinned;
     let source = Source { archive, epoch, revision, bump: 0 };
     let Some(kept) = sim.stores.iter().find_map(|store| store.source(&source)) else {
-        return sim.breach("S14", "the archive of a paused epoch is not in the store");
+        return sim.breach("S14", "the final snapshot of a paused epoch is not in the store");
     };
     let is_sealed = |host: &&crate::host::Host| {
         let volume = &host.volume;
@@ -75,7 +71,7 @@ fn keeps_everything(sim: &mut Sim, lineage: &Lineage) {
     let acked = sim.ledger.acked.get(&cluster).into_iter().flat_map(BTreeMap::keys);
     let lost = acked.filter(|write| !kept.writes.contains_key(*write)).find(holds).copied();
     if let Some(write) = lost {
-        sim.breach("S3", &format!("write {write} was acknowledged, is on a sealed disk, and is not in what was kept"));
+        sim.breach("S3", &format!("acknowledged write {write} is on a sealed disk but not in the final snapshot"));
     }
 }
 
@@ -100,9 +96,7 @@ fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
         let (epoch, until) = (source.epoch, source.revision);
         sim.breach(
             "S3",
-            &format!(
-                "write {write} was acknowledged at revision {revision} of epoch {epoch}, and is not in what is restored up to {until}"
-            ),
+            &format!("acknowledged write {write} (epoch {epoch}, revision {revision}) is missing from restore {until}"),
         );
     }
 }
@@ -120,6 +114,6 @@ fn leaves_nothing(sim: &mut Sim, lineage: &Lineage) {
     let led = ours.filter(|archive| archive.verified && !archive.sealed).map(|archive| archive.reaches).max();
     if let Some(led) = led.filter(|led| *led > source.revision) {
         let wanted = source.revision;
-        sim.breach("S3", &format!("revision {wanted} is restored, and the store leads to {led}"));
+        sim.breach("S3", &format!("revision {wanted} is restored, but the backups reach {led}"));
     }
 }

@@ -1,10 +1,8 @@
-//! S11: no raft identity speaks from two disks, or from a disk that forgot what it said.
+//! S11: a raft identity never runs from two disks, or from a rolled-back one.
 //!
-//! Judged when etcd starts: the data is the making that first ran under its id; no other machine that
-//! can be heard speaks under it; and it is as long as anybody said who answered before the start, or as
-//! a majority of those who could have been asked remembers. And whenever two speak under one id for
-//! longer than it takes to notice. What is not seen, because nobody could know it: a disk set back where
-//! no answering peer remembers more, and a copy that is started while its original is out of reach.
+//! When etcd starts, its data must be the original for that ID, no reachable host may use the ID, and the log must be
+//! as long as the peers remember. Duplicates must also stop once they are detectable. Not checked, because
+//! undetectable: a rollback that no answering peer remembers, and a copy whose original is unreachable.
 
 use crate::sim::Sim;
 use e2d_core::id::MemberId;
@@ -25,7 +23,7 @@ pub fn starts(sim: &mut Sim, h: usize) {
     }
     match sim.ledger.speakers.get(&member).copied() {
         Some((first, _)) if first != serial && !is_forgotten(sim, h) => {
-            sim.breach("S11", &format!("member {member} speaks from another disk on host{h}"));
+            sim.breach("S11", &format!("member {member} runs from a different disk on host{h}"));
         }
         Some((_, longest)) if length < longest && is_remembered(sim, h, length) => {
             sim.breach("S11", &format!("member {member} on host{h} has {length} entries and had {longest}"));
@@ -43,7 +41,7 @@ pub fn decides(sim: &mut Sim, h: usize) {
     let answers = process.world.interview.iter().flat_map(|interview| interview.answers.values());
     let told = answers.filter_map(|testimony| testimony.heard).map(|heard| heard.index).max();
     if told.is_some_and(|told| told > length as u64) {
-        sim.breach("S11", &format!("member {member} on host{h} has {length} entries and was told of {told:?}"));
+        sim.breach("S11", &format!("member {member} on host{h} has {length} entries; peers saw {told:?}"));
     }
 }
 
@@ -85,6 +83,6 @@ pub fn check(sim: &mut Sim) {
         }
     }
     if let Some((member, a, b)) = twins {
-        sim.breach("S11", &format!("member {member} speaks from host{a} and from host{b}"));
+        sim.breach("S11", &format!("member {member} runs on both host{a} and host{b}"));
     }
 }

@@ -1,9 +1,6 @@
-//! S7: all members of a cluster begin with the same data: the archive that its claim names, with what was
-//! recorded up to the claim's revision.
+//! S7: all initial members start from the snapshot and revision that the claim names.
 //!
-//! Judged when etcd starts on data that it has not run on: a founder's keyspace is the pinned archive's,
-//! and that of every other founder that runs. What is not seen: a restore that no etcd is ever started
-//! on; and the revision, which is for S9.
+//! Checked at each member's first start. Not checked: restores that etcd never starts on, and the revision bump (S9).
 
 use crate::sim::Sim;
 
@@ -19,6 +16,6 @@ pub fn starts(sim: &mut Sim, h: usize) {
     let restored = source.and_then(|source| sim.store(h).source(&source));
     let wrong = restored.is_some_and(|keys| keys.writes != disk.base.keys.writes);
     if differs || wrong {
-        sim.breach("S7", &format!("host{h} begins in cluster {cluster} with other data than the claim's archive"));
+        sim.breach("S7", &format!("host{h} starts cluster {cluster} with data that is not the claimed snapshot"));
     }
 }

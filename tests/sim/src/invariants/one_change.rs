@@ -1,9 +1,8 @@
 //! S5: one membership change at a time, and none while another member is unhealthy.
 //!
-//! A change is judged when it is appended to the leader's log: no other may be pending there, there is
-//! one learner at most, and nobody is added or promoted while a voter has been away for longer than
-//! anybody needs to notice. A removal is what heals, and has S4 and S12 for judges. What is not seen: a
-//! change that a leader without a quorum appended and that nobody will ever commit.
+//! Checked when a change is appended: none is pending, there is at most one learner, and no member is added or promoted
+//! while a voter is known to be down. S4 and S12 cover removals. Not checked: changes appended by a leader without
+//! quorum.
 
 use super::below_quorum::is_absent;
 use crate::raft::Op;
@@ -33,6 +32,6 @@ pub fn proposed(sim: &mut Sim, leader: usize, op: &Op) {
         sim.breach("S5", &format!("{op:?} is proposed while {learner} is a learner"));
     }
     if let Some(away) = away {
-        sim.breach("S5", &format!("{op:?} is proposed while member {away} is away"));
+        sim.breach("S5", &format!("{op:?} is proposed while member {away} is down"));
     }
 }

@@ -1,9 +1,7 @@
-//! S1: at no time do two clusters of one lineage accept writes, and none comes back after another has
-//! taken its place.
+//! S1: two clusters of one lineage never accept writes at once, and a replaced cluster never returns.
 //!
-//! A cluster accepts writes when a member whose client port is open reaches a leader with a quorum: a
-//! client that knew that member's address would be served, whether ours asks it or not. What is not
-//! seen: two clusters with one and the same id, which is for S11 and S16.
+//! A cluster accepts writes if a member that is open to clients reaches a leader with quorum. Not checked: two clusters
+//! with the same ID (S11, S16).
 
 use crate::sim::Sim;
 use e2d_core::id::ClusterId;

@@ -1,7 +1,7 @@
-//! S14: retention removes nothing that a restore would need.
+//! S14: pruning never deletes a backup that a restore would need.
 //!
-//! Judged when archives were deleted: the newest verified one of the epoch that is live, what that was restored from for as long as it has none, and
-//! what a pause has left are still there. What is not seen: deletions by others, which the schedule does not have.
+//! The live epoch's latest verified snapshot must remain, or else its restore source, and so must a pause's final
+//! snapshot. Not checked: deletions by third parties.
 
 use crate::sim::Sim;
 
@@ -14,6 +14,6 @@ pub fn pruned(sim: &mut Sim, store: usize) {
     let pinned = lineage.pinned.map(|pinned| pinned.archive);
     let needed = newest.into_iter().chain(source).chain(pinned);
     if let Some(lost) = needed.into_iter().find(|id| store.archive(*id).is_none()) {
-        sim.breach("S14", &format!("archive {lost} was deleted, and a restore would need it"));
+        sim.breach("S14", &format!("snapshot {lost} was pruned, but a restore needs it"));
     }
 }

@@ -1,8 +1,6 @@
-//! S9: revisions never go back.
+//! S9: the revision that clients see never decreases.
 //!
-//! What any open member has applied, some client may have read; whoever serves later serves at least
-//! that. What is not seen: whether old watches are cut, which the model has none of; and clusters whose
-//! writes a fault took back in time unnoticed.
+//! Not checked: watch cancellation, and clusters affected by an undetectable rollback.
 
 use crate::sim::Sim;
 use e2d_core::observe::Gate;

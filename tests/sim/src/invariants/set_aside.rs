@@ -1,8 +1,7 @@
-//! S6: data leaves a disk only into quarantine, and only from a disk that gave its identity up or never served.
+//! S6: data is only ever quarantined, and only after the node retired its ID or if it never served.
 //!
-//! Judged when an act takes effect, by what the disk held and had noted before, whatever its node believes. What is not
-//! seen: whether the identity was given up for a good reason, which `below_quorum` judges, and what becomes of data that
-//! has been in quarantine for long.
+//! Checked against the disk when an action takes effect. Not checked: why the ID was retired (see `below_quorum`), and
+//! quarantine expiry.
 
 use crate::sim::Sim;
 use e2d_core::memory::Phase;
@@ -31,6 +30,6 @@ pub fn acted(sim: &mut Sim, h: usize, held: Option<Held>) {
     if !volume.quarantine.iter().any(|kept| kept.serial == serial) {
         sim.breach("S6", &format!("host{h} deletes its data"));
     } else if !is_free {
-        sim.breach("S6", &format!("host{h} sets data aside under an identity that it has not given up"));
+        sim.breach("S6", &format!("host{h} quarantines data without retiring its node ID"));
     }
 }

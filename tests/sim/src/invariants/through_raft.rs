@@ -1,7 +1,6 @@
-//! S8: nothing of ours changes a keyspace but through raft.
+//! S8: e2d changes a keyspace only through raft.
 //!
-//! Two members that have applied the same log hold the same keys, and a cluster that we found empty
-//! begins at revision 1. What is not seen: an edit that all members make alike.
+//! Members that applied the same log must have the same keys. Not checked: an edit that all members make identically.
 
 use crate::acts::data::hash;
 use crate::sim::Sim;

@@ -1,9 +1,7 @@
-//! S12: nobody is removed whom etcd hears, and nobody who proves healthy by gossip.
+//! S12: a member that raft or gossip shows healthy is never removed, unless its data has diverged.
 //!
-//! Judged when a removal is appended. Heard by etcd: the member runs, and has exchanged every heartbeat
-//! with its leader for seconds. Healthy by gossip: its node's e2d runs, can talk with the remover, and holds
-//! the member's data whole, whatever its etcd does. What is not seen: removals that are right for another
-//! reason than the one given.
+//! Checked when a removal is appended. Healthy by raft: it has answered every heartbeat for several seconds. Healthy by
+//! gossip: its e2d is reachable and has intact data. Not checked: whether the stated evidence is the true reason.
 
 use crate::sim::Sim;
 use e2d_core::id::MemberId;
@@ -21,7 +19,7 @@ pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     });
     let speaks = sim.hosts.iter().any(|host| host.speaks() == Some(member));
     if heard && speaks && sim.hosts[leader].etcd.is_some() {
-        sim.breach("S12", &format!("host{h} removes member {member}, which etcd hears"));
+        sim.breach("S12", &format!("host{h} removes member {member}, which is reachable by raft"));
     }
     // A learner has no vote: whether it gets one is for S10.
     let votes = sim.hosts[leader].volume.data.as_ref().is_some_and(|disk| disk.applied.votes(member));
@@ -33,7 +31,7 @@ pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
         talks && holds && stands && host.process.is_some() && sim.network.loss == 0 && has_been_up(sim, other)
     });
     if let Some(other) = healthy.filter(|_| votes) {
-        sim.breach("S12", &format!("host{h} removes member {member}, and gossip reaches host{other} that holds it"));
+        sim.breach("S12", &format!("host{h} removes member {member}, whose host{other} is reachable by gossip"));
     }
 }
 

@@ -1,7 +1,6 @@
-//! S15: what is restored was read back before, and is what was taken.
+//! S15: a restored snapshot was verified and matches what was read from etcd.
 //!
-//! Judged when a restore is done, against what was read from etcd for that archive. What is not seen:
-//! how the reading back is done; that is the archive codec's own matter.
+//! Not checked: the verification itself, which the backup crate tests.
 
 use crate::sim::Sim;
 use e2d_core::id::ArchiveId;
@@ -13,6 +12,6 @@ pub fn restored(sim: &mut Sim, h: usize, id: ArchiveId) {
         intact && archive.seen.verified
     });
     if !sound {
-        sim.breach("S15", &format!("host{h} restored archive {id}, which is damaged or was never verified"));
+        sim.breach("S15", &format!("host{h} restored damaged or unverified snapshot {id}"));
     }
 }

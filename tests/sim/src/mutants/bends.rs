@@ -1,4 +1,4 @@
-//! Bugs in what acts do.
+//! Mutants that alter the effect of an action.
 
 use super::Mutant;
 use crate::host::Volume;

@@ -1,4 +1,4 @@
-//! Bugs in what a node believes.
+//! Mutants that falsify a node's observations.
 
 use super::Mutant;
 use e2d_core::id::NodeId;

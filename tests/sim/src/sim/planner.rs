@@ -1,4 +1,4 @@
-//! A process plans: it tells its word, and begins what the plan says, one act a track at a time.
+//! Runs the planner for a process, publishes its node state and starts one action per track.
 
 use super::{Event, Sim};
 use crate::gossip::{COPY, WORD};
@@ -27,7 +27,7 @@ impl Sim {
         process.planned = false;
         process.world.entropy = entropy;
         if process.world.stopping && process.world.runs().is_none() {
-            self.note(|| format!("host{h} e2d ends"));
+            self.note(|| format!("host{h} e2d exits"));
             return self.kill_e2d(h);
         }
         let plan = match mutant {

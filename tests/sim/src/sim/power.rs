@@ -1,4 +1,4 @@
-//! Machines and processes: power, starts, ends, freezes.
+//! Boots, stops and freezes hosts and their processes.
 
 use super::{Event, Sim};
 use crate::divergence::Hashing;

@@ -1,4 +1,4 @@
-//! The etcds together: their heartbeat, who leads, and what a read through one of them sees.
+//! Drives the etcd model: heartbeats, leadership and linearizable reads.
 
 use super::{Event, HEARTBEAT, Sim};
 use crate::host::Etcd;

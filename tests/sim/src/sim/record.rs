@@ -1,4 +1,4 @@
-//! What changes is recorded in the store: by whom the plan says, all the time, and by whoever stops.
+//! Writes deltas to the store, continuously and when a member stops.
 
 use super::{Event, Sim};
 use crate::raft::Keys;
@@ -23,7 +23,7 @@ impl Sim {
         let Some(before) = before else { return };
         let Some(after) = self.newer(h, &before) else { return self.has_recorded(h, cluster, before) };
         if self.rng.random_bool(0.01) {
-            self.note(|| format!("host{h}: revision {} was compacted before it was recorded", after.revision));
+            self.note(|| format!("host{h}: revision {} was compacted before it was backed up", after.revision));
             if let Some(process) = &mut self.hosts[h].process {
                 process.world.record_begins = Some(after.revision);
             }

@@ -1,4 +1,4 @@
-//! What a process sees of its own etcd, its disk and the store, and the questions that it puts.
+//! Feeds observations of etcd, the disk and the store to a process, and sends its startup checks.
 
 use super::{Event, HEARTBEAT, Sim};
 use crate::host::Round;
@@ -139,7 +139,7 @@ impl Sim {
     /// An etcd that learned that it was removed ends; and whatever ended, the process learns it.
     fn note_exit(&mut self, h: usize) {
         if self.hosts[h].etcd.as_ref().is_some_and(|etcd| etcd.server.removed) {
-            self.note(|| format!("host{h} etcd ends: it was removed"));
+            self.note(|| format!("host{h} etcd exits: the member was removed"));
             self.end_etcd(h, ExitCause::Removed);
         }
         let stays_down = self.setup.mutant == Some(Mutant::RemovedStaysDown);

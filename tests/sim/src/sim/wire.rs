@@ -1,8 +1,7 @@
-//! Between the gossip engines and the network, and between the engines and the worlds.
+//! Connects the gossip engines to the network and to each node's world.
 //!
-//! What an engine tells is taken level by level, as its contract allows: after each event the peers and
-//! what they said are read from the engine's state. A word or a copy that was passed on is not read
-//! again, one whose node was not yet a peer is, as soon as it is one.
+//! Gossip state is level-triggered: peers and their items are read from the engine after each event. An item is
+//! delivered once, as soon as its node is a known peer.
 
 use super::{Event, Sim};
 use crate::gossip::{COPY, Gossip, HASH, Output, WORD};
@@ -128,7 +127,7 @@ impl Sim {
                 let clone = [one, other].into_iter().find(|peer| peer.boot != process.boot);
                 if process.world.node() == Some(one.node) {
                     process.world.clone_at = clone.map(|peer| peer.addr);
-                    self.note(|| format!("host{h} meets its clone at {:?}", clone.map(|peer| peer.addr)));
+                    self.note(|| format!("host{h} detects a copy of its disk at {:?}", clone.map(|peer| peer.addr)));
                     self.plan_soon(h);
                 }
             }
