@@ -68,9 +68,7 @@ pub(crate) fn data(contents: Data, program: EtcdVersion) -> DataDir {
 /// Explains why a data directory belongs to another application or user, if it does.
 pub(crate) fn foreign_owner(contents: &Data) -> Option<String> {
     match contents {
-        Data::Foreign { names } => {
-            Some(format!("it holds {}, which is not etcd's", names.join("found files that are not etcd's: {}")))
-        }
+        Data::Foreign { names } => Some(format!("found files that are not etcd's: {}", names.join(", "))),
         Data::OtherOwner { path, uid } => {
             let me = rustix::process::getuid().as_raw();
             Some(format!("{path} is owned by uid {uid}, but e2d runs as uid {me}"))

@@ -38,7 +38,7 @@ impl Executor {
             Ok(wanted) => child.differences(&wanted),
             Err(error) => return Some(format!("etcd {runs} would not start with the current configuration: {error}")),
         };
-        let flags = (!flags.is_empty()).then(|| format!("other flags: --{}", flags.join("changed flags: --{}")));
+        let flags = (!flags.is_empty()).then(|| format!("changed flags: --{}", flags.join(", --")));
         let version = (runs != installed).then(|| format!("{runs} is running but {installed} is installed"));
         let all: Vec<String> = version.into_iter().chain(flags).collect();
         (!all.is_empty()).then(|| all.join("; "))

@@ -49,7 +49,7 @@ mod tests {
         for _ in 0..2 {
             outcomes.push(write_object(&store, b"an object", Condition::Absent).await);
         }
-        assert!(matches!(&outcomes[0], Outcome::Failed(why) if why.contains("within 30 s")), "timed out after 30 s");
+        assert!(matches!(&outcomes[0], Outcome::Failed(why) if why.contains("timed out after 30 s")), "{outcomes:?}");
         assert!(matches!(outcomes[1], Outcome::Done), "{outcomes:?}");
     }
 

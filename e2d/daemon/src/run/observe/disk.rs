@@ -17,7 +17,7 @@ const UNREADABLE_AFTER: Duration = Duration::from_mins(1);
 
 /// Reports the contents of the data directory, retrying until they are known.
 ///
-/// Compatibility depends on etcd's version. A broken etcd binary delays the result, but never marks the data as damaged.
+/// Compatibility depends on etcd's version. A broken etcd binary delays the result, but never marks data as damaged.
 pub(in crate::run) async fn inspect(context: Arc<Context>, events: mpsc::Sender<Event>) {
     let mut started = context.now();
     loop {
