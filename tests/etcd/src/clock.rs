@@ -1,8 +1,5 @@
-//! Clocks that are wrong.
-//!
-//! The kernel has one clock of the day for all machines of a story, and only the real one could be set. So e2d
-//! is given another one by a library that stands before the C library. etcd asks the kernel by itself, so its
-//! own clock stays right.
+//! Skews e2d's wall clock with a preloaded library, because namespaces share the kernel's. etcd bypasses libc, so its
+//! clock stays correct.
 
 use crate::cluster::Cluster;
 use anyhow::{Result, ensure};

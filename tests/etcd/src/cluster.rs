@@ -1,4 +1,4 @@
-//! The machines of a story: power, disks, and the programs on them.
+//! Controls the test machines: power, disks and processes.
 
 use crate::PATIENCE;
 use crate::diary::Diary;

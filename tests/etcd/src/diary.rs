@@ -1,4 +1,4 @@
-//! What clients were promised: every acknowledged write, with the revision that etcd gave it.
+//! Records each acknowledged write with its revision.
 
 use std::collections::{BTreeMap, BTreeSet};
 

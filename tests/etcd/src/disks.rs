@@ -1,4 +1,4 @@
-//! What happens to disks and stores: damage, copies, modes.
+//! Corrupts and copies disks and backup stores, and changes their permissions.
 
 use crate::cluster::Cluster;
 use crate::past::files;

@@ -1,4 +1,4 @@
-//! What happens to machines besides losing power.
+//! Injects machine faults other than power loss.
 
 use crate::cluster::Cluster;
 use crate::running::{etcds, signal};

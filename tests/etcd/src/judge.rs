@@ -1,4 +1,4 @@
-//! What is asked of a cluster, by etcd's own client and by `e2d status`.
+//! Queries and assertions that use `etcdctl` and `e2d status`.
 
 use crate::PATIENCE;
 use crate::cluster::Cluster;
@@ -268,11 +268,17 @@ impl Cluster {
         })
     }
 
-    /// Waits until `e2d status` on a machine says that it waits, with this reason among others.
-    pub fn waits(&self, n: u8, reason: &str) -> Result<()> {
-        wait_for(PATIENCE, &format!("n{n} to say {reason:?}"), || -> Result<()> {
-            let waits = self.status(n)?["waits"].to_string();
-            ensure!(waits.contains(reason), "n{n} says {waits}");
+    /// Waits until `e2d status` on a machine lists a wait with this reason code.
+    pub fn waits(&self, n: u8, code: &str) -> Result<()> {
+        self.waits_with(n, code, "")
+    }
+
+    /// As [`Self::waits`], and that wait's message must contain `detail`.
+    pub fn waits_with(&self, n: u8, code: &str, detail: &str) -> Result<()> {
+        wait_for(PATIENCE, &format!("n{n} to report {code} {detail}"), || -> Result<()> {
+            let waiting = self.status(n)?["waiting"].take();
+            let matches = |wait: &Value| wait["reason"] == code && wait["message"].to_string().contains(detail);
+            ensure!(waiting.as_array().is_some_and(|waits| waits.iter().any(matches)), "n{n} reports {waiting}");
             Ok(())
         })
     }

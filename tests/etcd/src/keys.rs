@@ -1,4 +1,4 @@
-//! An authority and certificates, made by `e2d pki`, as an operator would.
+//! Creates a CA and certificates with `e2d pki`.
 
 use crate::PATIENCE;
 use crate::cluster::Cluster;
@@ -12,7 +12,7 @@ use jiff::{SignedDuration, Timestamp};
 use std::process::Command;
 
 /// What e2d logs of a certificate that it has taken up.
-const READ_AGAIN: &str = "certificate read again";
+const READ_AGAIN: &str = "certificate reloaded";
 
 /// The keys of a story.
 #[derive(Debug)]

@@ -1,7 +1,5 @@
-//! A cluster of real nodes for stories: e2d and etcd on machines of their own, a shared folder as the
-//! store, and a client that remembers every acknowledgement.
-//!
-//! Nothing here knows what should happen: that is in the tests.
+//! A harness for end-to-end tests: e2d and etcd in network namespaces, a shared backup store, and a client that records
+//! every acknowledged write.
 
 mod clock;
 mod cluster;

@@ -1,6 +1,4 @@
-//! Disks of a machine's own: small ones, ones that may only be read, ones that are missing.
-//!
-//! Each run of e2d gets a mount namespace; nothing is mounted on the machine that runs the tests.
+//! Small, read-only and missing disks. Each e2d gets its own mount namespace, so nothing is mounted on the host.
 
 use crate::cluster::{Cluster, name};
 use anyhow::{Context as _, Result, ensure};

@@ -1,4 +1,4 @@
-//! What disks and the store tell of the past: every cluster that ever was, every archive.
+//! Reads history from disks and the backup store: cluster IDs, defragmentations and snapshots.
 
 use crate::cluster::Cluster;
 use anyhow::{Context as _, Result};

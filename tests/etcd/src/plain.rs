@@ -1,4 +1,4 @@
-//! etcd as it ran before this e2d: by the program of the same name, or by itself.
+//! Runs etcd unsupervised, as Go e2d or a standalone installation would.
 
 use crate::cluster::Cluster;
 use anyhow::Result;

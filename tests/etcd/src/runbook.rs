@@ -1,4 +1,4 @@
-//! Runbooks, typed on a machine of a cluster.
+//! Runs a runbook's commands on a test machine.
 
 use crate::Cluster;
 use anyhow::{Context as _, Result, ensure};

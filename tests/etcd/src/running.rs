@@ -1,5 +1,4 @@
-//! The etcd processes of a story. They are children of e2d and outlive it on purpose, so they are found
-//! by their data directory.
+//! Finds a test's etcd processes by data directory, because they outlive their parent e2d.
 
 use anyhow::Result;
 use camino::Utf8Path;

@@ -1,4 +1,4 @@
-//! How a story's machines are set up.
+//! Configures a test cluster.
 
 use crate::cluster::Cluster;
 use anyhow::Result;

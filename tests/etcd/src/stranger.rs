@@ -1,4 +1,4 @@
-//! Somebody on the wire who has no key: garbage, and knocking at etcd's doors.
+//! An unauthenticated client that sends random traffic and probes etcd's ports.
 
 use crate::cluster::Cluster;
 use crate::tape::GOSSIP;

@@ -1,7 +1,4 @@
-//! A tape of what machines say to one another by gossip, and a player.
-//!
-//! The hub is the wire, so whoever stands there hears everything and can send anything, with any sender's
-//! address.
+//! Records gossip traffic at the network hub, and replays it with the original sender addresses.
 
 use crate::cluster::Cluster;
 use anyhow::{Context as _, Result};

@@ -1,7 +1,5 @@
-//! A client that writes all the time, whatever happens to the servers, and notes what was acknowledged.
-//!
-//! One write follows the other, to each server in turn, with short deadlines. A write without an answer
-//! may have happened or not: it counts for nothing.
+//! A client that writes continuously, to each server in turn with short timeouts. Only acknowledged writes are
+//! recorded.
 
 use crate::diary::Diary;
 use anyhow::Result;

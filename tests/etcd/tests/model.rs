@@ -1,7 +1,5 @@
-//! The simulator's model of etcd held against etcd itself: one script, the same answers.
-//!
-//! What the simulator believes of etcd is believed by every seed. So each of its rules is tried here on both: who may write
-//! when, which changes of the members are refused and why, what a member that was removed does, whom an election needs.
+//! Checks the simulator's model of etcd against real etcd, by running one script on both. It covers write availability,
+//! rejected membership changes, removed members and elections.
 
 #[path = "model/real.rs"]
 mod real;

@@ -1,4 +1,4 @@
-//! Stories on real etcd servers, one network namespace a machine.
+//! End-to-end tests on real etcd servers, with one network namespace per machine.
 
 #[path = "netns/backups.rs"]
 mod backups;
@@ -28,16 +28,16 @@ mod upkeep;
 mod weather;
 
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate, wait_for};
-use e2d_tests_etcd::{Cluster, PATIENCE, Setup, copy};
+use e2d_testkit::{EtcdVersion, LogGate};
+use e2d_tests_etcd::{Cluster, Setup, copy};
 use std::time::Duration;
 
 fn gate() -> LogGate {
     LogGate::new()
-        .allow("an act failed", "machines are killed in the middle of acts, which are then done again")
-        .allow("no restore is possible on this node", "etcd 3.4 may stand without etcdutl")
-        .allow("leadership not handed over", "the others stop at the same time")
-        .allow("data set aside", "a member that was evicted keeps its data in quarantine")
+        .allow("action failed", "machines are killed in the middle of acts, which are then done again")
+        .allow("this node cannot restore backups", "etcd 3.4 may stand without etcdutl")
+        .allow("LeadershipTransferFailed", "the others stop at the same time")
+        .allow("quarantined etcd data", "a member that was evicted keeps its data in quarantine")
 }
 
 /// S1 S3 S7 S9 S10 S11 S17, on each version of etcd: three machines are born as one cluster, lose each
@@ -118,13 +118,9 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
     let mut cluster = Cluster::new("two_of_three", EtcdVersion::DEFAULT, 3)?;
     cluster.start(1)?;
     cluster.start(2)?;
-    wait_for(PATIENCE, "both to say what is missing", || -> Result<()> {
-        for n in [1, 2] {
-            let waits = cluster.status(n)?["waits"].to_string();
-            ensure!(waits.contains("2 of 3 nodes are here"), "n{n} says {waits}");
-        }
-        Ok(())
-    })?;
+    for n in [1, 2] {
+        cluster.waits_with(n, "NotEnoughNodes", "2 of 3")?;
+    }
     ensure!(cluster.write().is_err(), "two of three serve");
     cluster.start(3)?;
     cluster.is_whole("when the third has come")?;
@@ -150,15 +146,18 @@ fn a_lone_survivor_is_not_overruled_by_the_store() -> Result<()> {
         cluster.start(n)?;
     }
     for n in [1, 2] {
-        cluster.waits(n, "holds data of this epoch")?;
+        cluster.waits_with(n, "PeerHasData", "data of this epoch")?;
     }
-    cluster.waits(3, "no quorum")?;
+    cluster.waits(3, "QuorumLost")?;
     // Longer than an empty disk must have said so before a restore rests on it.
     cluster.lasts(Duration::from_secs(15));
     let advice = cluster.status(3)?["advice"].to_string();
-    for text in
-        ["lost: ", "1 of 3 members are here", "start 1 more of these nodes with their disks", "`e2d recover` shows"]
-    {
+    for text in [
+        "unreachable: member ",
+        "1 of 3 members are reachable",
+        "restart at least 1 of those nodes",
+        "`e2d recover` rebuilds",
+    ] {
         ensure!(advice.contains(text), "n3 advises {advice}");
     }
     ensure!(cluster.write().is_err(), "somebody serves");

@@ -1,4 +1,4 @@
-//! The members of real etcd servers, each in a network namespace of its own.
+//! Runs the model test's members as real etcd servers, each in its own network namespace.
 
 use super::{Change, Etcds};
 use anyhow::{Context as _, Result, bail, ensure};

@@ -1,4 +1,4 @@
-//! The members of the model, with a disk, a server and a network for each.
+//! Runs the model test's members in the simulator.
 
 use super::{Change, Etcds};
 use anyhow::{Context as _, Result};

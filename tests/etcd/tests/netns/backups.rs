@@ -1,4 +1,4 @@
-//! What a cluster is brought back from.
+//! Restoring a cluster after losing keys, the lineage object, the backup store or all machines.
 
 use crate::gate;
 use anyhow::{Context as _, Result, bail, ensure};
@@ -7,7 +7,7 @@ use e2d_tests_etcd::{Cluster, Setup, Store, key_file};
 use std::time::Duration;
 
 const WRONG_KEY: &str = include_str!("../../../../docs/runbooks/wrong-key.md");
-const BUCKET_GONE: &str = include_str!("../../../../docs/runbooks/bucket-gone.md");
+const BUCKET_GONE: &str = include_str!("../../../../docs/runbooks/backup-store-unavailable.md");
 
 /// S2 S15 S19: whoever has not the key of the backups does not start anything in their place, and is told which key it is. With
 /// it all is there again, also when another key has taken over in the meantime.
@@ -27,7 +27,7 @@ fn encrypted_backups_wait_for_their_key() -> Result<()> {
     for flags in [&[][..], &["--snapshot-key-file", &other]] {
         cluster.flags(1, flags);
         cluster.start(1)?;
-        cluster.waits(1, "encrypted under the master key file-")?;
+        cluster.waits_with(1, "SnapshotUnreadable", "encrypted with master key file-")?;
         ensure!(cluster.write().is_err(), "somebody serves with {flags:?}");
         cluster.unplug(1)?;
     }
@@ -41,7 +41,7 @@ fn encrypted_backups_wait_for_their_key() -> Result<()> {
     cluster.archived()?;
     let plain = cluster.archives_of(1)?.into_iter().chain(cluster.archives_of(2)?);
     ensure!(!plain.into_iter().any(|path| path.extension() == Some("zst")), "something is not encrypted");
-    cluster.passed(&gate().allow("some archives or their checks cannot be read", "their key is not given"))
+    cluster.passed(&gate().allow("SnapshotUnreadable", "their key is not given"))
 }
 
 /// S2 S14 S15: the authority of a cluster goes with all its machines, and another one takes its place. Nobody can tell that from another cluster's store: it is refused, and taken over
@@ -71,7 +71,7 @@ fn backups_outlive_the_authority() -> Result<()> {
     cluster.start_all()?;
     cluster.is_whole("under another authority")?;
     cluster.lost_nothing("that was archived")?;
-    cluster.passed(&gate().allow("refusing to run", "the store bears the mark of a lost key"))
+    cluster.passed(&gate().allow("StoreOwnerMismatch", "the store bears the mark of a lost key"))
 }
 
 /// S3 S14: the record of a cluster is deleted from the store, and all its disks are lost: nothing begins before somebody says that it follows that cluster.
@@ -87,7 +87,7 @@ fn a_lost_record_is_made_again_of_the_archives() -> Result<()> {
     let lineage = cluster.lineage()?["lineage"].as_str().context("no lineage")?.to_owned();
     fs_err::remove_file(cluster.folder().join("store/lineage"))?;
     cluster.start_all()?;
-    cluster.tells(&format!("start all nodes with --lineage {lineage}"))?;
+    cluster.tells(&format!("start all nodes with `--lineage {lineage}`"))?;
     for n in cluster.all() {
         cluster.unplug(n)?;
         cluster.flags(n, &["--lineage", &lineage]);

@@ -1,4 +1,4 @@
-//! One cluster, and never an empty one by accident.
+//! Bootstrap creates exactly one cluster, and never an empty one by accident.
 
 use crate::gate;
 use anyhow::{Result, ensure};
@@ -6,8 +6,12 @@ use e2d_testkit::wait_for;
 use e2d_tests_etcd::{BOUND_BY_MODES, Cluster, PATIENCE, Setup, Store, copy, mode};
 use std::time::Duration;
 
+/// The logged action that starts a bootstrap.
+const BOOTSTRAP: &str = "begin bootstrap of epoch";
+
 /// Exactly one cluster has ever been, and it was born once.
 fn one_birth(cluster: &Cluster) -> Result<()> {
+    ensure!(cluster.all().any(|n| cluster.log(n).is_ok_and(|log| log.contains(BOOTSTRAP))), "no bootstrap was logged");
     let ever = cluster.clusters_ever()?;
     ensure!(ever.len() == 1, "etcd has run in the clusters {ever:?}");
     let lineage = cluster.lineage()?;
@@ -15,7 +19,7 @@ fn one_birth(cluster: &Cluster) -> Result<()> {
     ensure!(born_once && lineage["state"] == "live", "the lineage is {lineage}");
     for n in cluster.all() {
         let log = cluster.log(n)?;
-        ensure!(!log.contains("data set aside"), "n{n} had data of another cluster");
+        ensure!(!log.contains("quarantined etcd data"), "n{n} had data of another cluster");
     }
     Ok(())
 }
@@ -28,7 +32,7 @@ fn three_nodes_that_start_apart_are_one_cluster() -> Result<()> {
     for n in [1, 2] {
         cluster.start(n)?;
         cluster.lasts(Duration::from_secs(20));
-        cluster.waits(n, &format!("{n} of 3 nodes are here"))?;
+        cluster.waits_with(n, "NotEnoughNodes", &format!("{n} of 3"))?;
         ensure!(cluster.clusters_ever()?.is_empty(), "{n} of 3 have started an etcd");
     }
     cluster.start(3)?;
@@ -53,11 +57,11 @@ fn three_nodes_that_do_not_see_each_other_are_one_cluster() -> Result<()> {
     }
     cluster.start_all()?;
     for n in cluster.all() {
-        cluster.waits(n, "1 of 3 nodes are here")?;
+        cluster.waits_with(n, "NotEnoughNodes", "1 of 3")?;
     }
     cluster.network().heal(1, 2)?;
     for n in [1, 2] {
-        cluster.waits(n, "2 of 3 nodes are here")?;
+        cluster.waits_with(n, "NotEnoughNodes", "2 of 3")?;
     }
     ensure!(cluster.clusters_ever()?.is_empty(), "two of three have started an etcd");
     // One way first: what one hears of the other may not be enough to be born with it.
@@ -81,10 +85,10 @@ fn private_folders_are_no_store() -> Result<()> {
     let refused = cluster.some_end(3)?;
     for (n, code) in refused {
         ensure!(code == Some(78), "n{n} ended with {code:?}");
-        ensure!(cluster.log(n)?.contains("do not share one store"), "n{n} does not say why");
+        ensure!(cluster.log(n)?.contains("error: StoreNotShared: "), "n{n} does not say why");
     }
     ensure!(cluster.clusters_ever()?.is_empty(), "somebody has started an etcd");
-    cluster.passed(&gate().allow("refusing to run", "that is what is shown"))
+    cluster.passed(&gate().allow("StoreNotShared", "that is what is shown"))
 }
 
 /// S2 S21: a store that is missing, a file, denied, or that holds a damaged archive or lineage and nothing else, is
@@ -98,31 +102,31 @@ fn a_store_in_trouble_is_not_an_empty_store() -> Result<()> {
     for n in cluster.all() {
         cluster.wrap(n, &BOUND_BY_MODES);
     }
-    let all_wait = |cluster: &Cluster, reason: &str| -> Result<()> {
-        cluster.all().try_for_each(|n| cluster.waits(n, reason))?;
+    let all_wait = |cluster: &Cluster, code: &str, detail: &str| -> Result<()> {
+        cluster.all().try_for_each(|n| cluster.waits_with(n, code, detail))?;
         ensure!(cluster.clusters_ever()?.is_empty(), "somebody has started an etcd");
         for n in cluster.all() {
-            ensure!(!cluster.log(n)?.contains("claim epoch"), "n{n} has claimed a birth");
+            ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} has claimed a birth");
         }
         Ok(())
     };
 
     cluster.start_all()?;
-    all_wait(&cluster, "mnt/store does not exist")?;
+    all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
 
     fs_err::create_dir(cluster.folder().join("mnt"))?;
     fs_err::write(&store, "a file where a folder was")?;
-    all_wait(&cluster, "Not a directory")?;
+    all_wait(&cluster, "StoreInvalid", "Not a directory")?;
 
     fs_err::remove_file(&store)?;
     fs_err::create_dir(&store)?;
     mode(&store, 0o000)?;
-    all_wait(&cluster, "denied")?;
+    all_wait(&cluster, "StoreAccessDenied", "")?;
 
     // Filled while nobody can look, so that nobody has seen it empty.
     mode(&store, 0o700)?;
     fs_err::rename(&store, store.with_extension("aside"))?;
-    all_wait(&cluster, "mnt/store does not exist")?;
+    all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
     let archive = store.with_extension("aside").join("archives/00000000000000000001");
     fs_err::create_dir_all(&archive)?;
     let name = format!("{:020}-{:032x}", 7, 7);
@@ -130,12 +134,12 @@ fn a_store_in_trouble_is_not_an_empty_store() -> Result<()> {
         fs_err::write(archive.join(format!("{name}.{ending}")), "damaged")?;
     }
     fs_err::rename(store.with_extension("aside"), &store)?;
-    all_wait(&cluster, "backups but no lineage")?;
+    all_wait(&cluster, "OrphanedBackups", "")?;
 
     let lineage = store.join("lineage");
     fs_err::write(&lineage, "no lineage at all")?;
     fs_err::remove_dir_all(store.join("archives"))?;
-    all_wait(&cluster, "the lineage object cannot be read")?;
+    all_wait(&cluster, "StoreInvalid", "lineage object")?;
 
     fs_err::remove_file(lineage)?;
     cluster.is_whole("when the store is there")?;
@@ -154,8 +158,8 @@ fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
     }
     cluster.start_all()?;
     for n in cluster.all() {
-        cluster.waits(n, "nothing is mounted there")?;
-        ensure!(!cluster.log(n)?.contains("claim epoch"), "n{n} has claimed a birth");
+        cluster.waits_with(n, "StoreUnreachable", "is not mounted")?;
+        ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} has claimed a birth");
     }
     for n in cluster.all() {
         cluster.mount_now(n, "store", "mnt")?;
@@ -181,11 +185,11 @@ fn all_disks_lost_and_the_store_away() -> Result<()> {
     let (store, away) = (cluster.folder().join("store"), cluster.folder().join("away"));
     fs_err::rename(&store, &away)?;
     cluster.start_all()?;
-    cluster.all().try_for_each(|n| cluster.waits(n, "does not exist"))?;
+    cluster.all().try_for_each(|n| cluster.waits_with(n, "StoreUnreachable", "does not exist"))?;
 
     copy(&away, &store)?;
     ensure!(cluster.damage_archives()? > 0, "there was nothing to damage");
-    cluster.tells("cannot be decoded")?;
+    cluster.tells("cannot decode snapshot")?;
     ensure!(cluster.write().is_err(), "somebody serves");
     // Somebody had another copy of the archives.
     fs_err::remove_dir_all(store.join("archives"))?;
@@ -194,5 +198,5 @@ fn all_disks_lost_and_the_store_away() -> Result<()> {
     cluster.lost_nothing("that was archived")?;
     let (after, _) = cluster.header()?;
     ensure!(after != id, "a restored cluster has an id of its own");
-    cluster.passed(&gate().allow("degraded", "every snapshot is damaged"))
+    cluster.passed(&gate().allow("SnapshotDamaged", "every snapshot is damaged"))
 }

@@ -1,4 +1,4 @@
-//! A bucket for a store, on a real S3 server.
+//! A backup store on a real S3 server.
 
 use crate::{form_heal_and_come_back, gate};
 use anyhow::{Result, ensure};
@@ -31,7 +31,7 @@ fn a_bucket_that_is_away_is_missed_only_without_disks() -> Result<()> {
     let (_, archived) = cluster.newest_archive()?;
     cluster.forgive_above(archived);
     cluster.start_all()?;
-    cluster.all().try_for_each(|n| cluster.waits(n, "unreachable"))?;
+    cluster.all().try_for_each(|n| cluster.waits(n, "StoreUnreachable"))?;
     ensure!(cluster.write().is_err(), "somebody serves");
     cluster.bucket_returns()?;
     cluster.is_whole_without(&born, "when S3 is back")?;

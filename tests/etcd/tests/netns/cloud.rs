@@ -1,4 +1,4 @@
-//! Machines that the cloud has ended, and says so.
+//! Replacing machines that the cloud program reports as terminated.
 
 use crate::gate;
 use anyhow::{Result, ensure};

@@ -1,4 +1,4 @@
-//! Data that is not what it should be: older, newer, damaged, copied, somebody else's.
+//! Data directories that are adopted, rolled back, too new, corrupt or cloned.
 
 use crate::gate;
 use anyhow::{Result, ensure};
@@ -58,13 +58,13 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
             cluster.start(1)?;
             let status = cluster.ends(1)?;
             ensure!(status.code() == Some(78), "data of {newer} on {older}: it ended with {status}");
-            ensure!(cluster.log(1)?.contains("written by a newer etcd"), "it does not say why");
+            ensure!(cluster.log(1)?.contains("error: DataTooNew: "), "it does not say why");
         }
         cluster.install(1, newer)?;
         cluster.start(1)?;
         ensure!(cluster.is_whole("on its own version again")? == members, "it is another member");
         cluster.lost_nothing("to an older etcd")?;
-        cluster.passed(&gate().allow("refusing to run", "that is what is shown"))?;
+        cluster.passed(&gate().allow("DataTooNew", "that is what is shown"))?;
     }
     Ok(())
 }
@@ -130,7 +130,7 @@ fn the_only_data_is_kept_however_damaged() -> Result<()> {
     let logs = cluster.files_of(1, ".wal")?;
     logs.iter().try_for_each(|log| truncate(log, 0))?;
     cluster.start(1)?;
-    cluster.waits(1, "cannot be read")?;
+    cluster.waits(1, "DataCorrupt")?;
     ensure!(cluster.files_of(1, ".wal")? == logs, "the data was moved");
     ensure!(cluster.etcd_pid(1).is_err(), "etcd runs on damaged data");
     cluster.passed(&gate())
@@ -180,7 +180,7 @@ fn a_lone_disk_that_is_older_than_its_store_waits_for_a_person() -> Result<()> {
     cluster.wipe(1)?;
     copy(&old, cluster.disk(1))?;
     cluster.start(1)?;
-    cluster.waits(1, "a person must decide")?;
+    cluster.waits_with(1, "DiskRolledBack", "older than snapshot")?;
     cluster.lasts(Duration::from_secs(5));
     ensure!(cluster.etcd_pid(1).is_err(), "the older disk serves");
     ensure!(cluster.newest_archive()?.1 >= newest, "the newest archive has revision {}", cluster.newest_archive()?.1);
@@ -221,7 +221,7 @@ fn two_disks_that_went_back_are_no_quorum() -> Result<()> {
     }
     cluster.start_all()?;
     for n in [1, 2] {
-        cluster.waits(n, "heard this disk further on than it is now")?;
+        cluster.waits_with(n, "DiskRolledBack", "older than node")?;
     }
     cluster.lasts(Duration::from_secs(5));
     ensure!(cluster.write().is_err(), "somebody serves");
@@ -250,7 +250,7 @@ fn a_copy_that_starts_first_is_not_the_member() -> Result<()> {
     for n in [4, 1] {
         cluster.start(n)?;
     }
-    cluster.waits(4, "this may be a copy")?;
+    cluster.waits(4, "DiskMoved")?;
     cluster.lasts(Duration::from_secs(5));
     for n in [1, 4] {
         ensure!(cluster.etcd_pid(n).is_err(), "n{n} runs an etcd beside a copy alone");
@@ -261,7 +261,7 @@ fn a_copy_that_starts_first_is_not_the_member() -> Result<()> {
     ensure!(cluster.is_whole("with the original")? == members, "the members have changed");
     ensure!(cluster.etcd_pid(4).is_err(), "the copy runs an etcd");
     cluster.lost_nothing("by a copy")?;
-    cluster.passed(&gate().allow("one node runs twice", "that is what is shown"))
+    cluster.passed(&gate().allow("GossipDuplicateNode", "that is what is shown"))
 }
 
 /// S1 S11: a copy of a machine's disk on another machine starts no second etcd, and the original is not disturbed.
@@ -278,7 +278,7 @@ fn a_cloned_machine_is_not_two_members() -> Result<()> {
     wait_for(PATIENCE, "the copy to say what it is", || -> Result<()> {
         let status = cluster.status(4)?;
         let told = status["waits"].to_string() + &cluster.log(4)?;
-        ensure!(told.contains("copy") || told.contains("member's place is"), "it says {}", status["waits"]);
+        ensure!(told.contains("copy") || told.contains("this disk belongs at"), "it says {}", status["waits"]);
         Ok(())
     })?;
     ensure!(cluster.is_whole("beside a copy")? == members, "the members have changed");
@@ -286,5 +286,5 @@ fn a_cloned_machine_is_not_two_members() -> Result<()> {
     ensure!(cluster.etcd_pid(4).is_err(), "the copy runs an etcd");
     ensure!(cluster.is_whole("beside a copy for a while")? == members, "the members have changed");
     cluster.lost_nothing("by a copy")?;
-    cluster.passed(&gate().allow("one node runs twice", "that is what is shown"))
+    cluster.passed(&gate().allow("GossipDuplicateNode", "that is what is shown"))
 }

@@ -1,19 +1,15 @@
-//! Clusters that somebody ends: paused, recovered, taken back, as the runbooks say.
+//! Pause, quorum loss recovery and point-in-time restore, following the runbooks.
 
 use crate::gate;
 use anyhow::{Result, bail, ensure};
-use e2d_testkit::{LogGate, blocks};
+use e2d_testkit::blocks;
 use e2d_tests_etcd::{Cluster, Setup, Store};
 use jiff::Timestamp;
 use std::time::Duration;
 
-const PAUSE: &str = include_str!("../../../../docs/runbooks/pause-for-the-night.md");
-const LOST: &str = include_str!("../../../../docs/runbooks/majority-lost.md");
-const BACK: &str = include_str!("../../../../docs/runbooks/restore-to-an-instant.md");
-
-fn gate_of_endings() -> LogGate {
-    gate().allow("the record of changes is cut off", "an epoch ends while its changes are recorded")
-}
+const PAUSE: &str = include_str!("../../../../docs/pause-resume.md");
+const LOST: &str = include_str!("../../../../docs/runbooks/quorum-loss.md");
+const BACK: &str = include_str!("../../../../docs/runbooks/point-in-time-restore.md");
 
 /// All machines are gone, and empty ones take their places.
 fn replace_all(cluster: &mut Cluster) -> Result<()> {
@@ -45,12 +41,12 @@ fn a_pause_keeps_everything() -> Result<()> {
     cluster.types(1, pause, &[])?;
     let before = cluster.newest();
     replace_all(&mut cluster)?;
-    cluster.waits(1, "goes on when somebody resumes it")?;
+    cluster.waits(1, "Paused")?;
     cluster.types(1, resume, &[])?;
     cluster.is_whole("without its disks")?;
     cluster.lost_nothing("by a pause, with the disks")?;
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate_of_endings())
+    cluster.passed(&gate())
 }
 
 /// Two of three machines lose their disks under writes, and are replaced.
@@ -77,7 +73,7 @@ fn two_lost_disks_of_three_lose_nothing() -> Result<()> {
     lose_two(&mut cluster)?;
     cluster.is_whole("after two disks were lost")?;
     cluster.lost_nothing("that one disk had")?;
-    cluster.passed(&gate_of_endings())
+    cluster.passed(&gate())
 }
 
 /// S3 S21: the same where a person decides.
@@ -85,20 +81,19 @@ fn two_lost_disks_of_three_lose_nothing() -> Result<()> {
 fn a_lost_majority_is_recovered_by_order() -> Result<()> {
     let mut cluster = Setup::new("recovered", 3).archives_every("1h").build()?;
     lose_two(&mut cluster)?;
-    cluster.tells("`e2d recover` shows what is left")?;
+    cluster.tells("`e2d recover` rebuilds")?;
     // The new nodes give this advice before the survivor, where the commands are typed, has noticed the loss.
-    cluster.waits(1, "it has no quorum")?;
+    cluster.waits(1, "QuorumLost")?;
     ensure!(cluster.write().is_err(), "one of three serves");
     let mut said = String::new();
     for block in blocks(LOST) {
         said += &cluster.types(1, block, &[])?;
     }
-    let told =
-        ["here: ", ", term ", "here, with nothing on its disk: ", "the store leads to revision ", "going on from "];
+    let told = ["this node: ", ", term ", ", no data", "restorable to revision ", " recent "];
     ensure!(told.iter().all(|part| said.contains(part)), "{said}");
     cluster.is_whole("after a recovery")?;
     cluster.lost_nothing("that one disk had")?;
-    cluster.passed(&gate_of_endings())
+    cluster.passed(&gate())
 }
 
 /// S3 S21: the same where there was no store: the survivors are given one.
@@ -106,20 +101,20 @@ fn a_lost_majority_is_recovered_by_order() -> Result<()> {
 fn a_lost_majority_without_a_store_is_given_one() -> Result<()> {
     let mut cluster = Setup::new("given_a_store", 3).store(Store::None).archives_every("1h").build()?;
     lose_two(&mut cluster)?;
-    cluster.tells("start all nodes with a store")?;
+    cluster.tells("restart all nodes with a backup store")?;
     let store = cluster.folder().join("store");
     cluster.store_at(&store);
     for n in cluster.all() {
         cluster.unplug(n)?;
         cluster.start(n)?;
     }
-    cluster.tells("`e2d recover` shows what is left")?;
+    cluster.tells("`e2d recover` rebuilds")?;
     for block in blocks(LOST) {
         cluster.types(1, block, &[])?;
     }
     cluster.is_whole("after a recovery")?;
     cluster.lost_nothing("that one disk had")?;
-    cluster.passed(&gate_of_endings())
+    cluster.passed(&gate())
 }
 
 /// S9 S14: a cluster goes back to an instant, and what it held after that is kept.
@@ -140,7 +135,7 @@ fn a_cluster_goes_back() -> Result<()> {
     let before = cluster.newest();
     cluster.records()?;
     let folder = cluster.folder().join("looked");
-    let given = [("INSTANT", instant.as_str()), ("FOLDER", folder.as_str())];
+    let given = [("TIME", instant.as_str()), ("DIR", folder.as_str())];
     let typed = blocks(BACK);
     let [look, beside, go] = typed[..] else { bail!("{typed:?}") };
     let shown = cluster.types(1, look, &given)? + &cluster.types(2, beside, &given)?;
@@ -150,5 +145,5 @@ fn a_cluster_goes_back() -> Result<()> {
     cluster.is_whole("of an earlier state")?;
     cluster.lost_nothing("from before the instant")?;
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate_of_endings())
+    cluster.passed(&gate())
 }

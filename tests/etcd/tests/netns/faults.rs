@@ -1,4 +1,4 @@
-//! The failure matrix, under a client that writes all the time.
+//! The failure matrix, under continuous writes.
 
 use crate::gate;
 use anyhow::{Result, ensure};

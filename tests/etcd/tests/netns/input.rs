@@ -1,4 +1,4 @@
-//! Programs, certificates, disks and clocks that are not what they should be.
+//! Invalid binaries and certificates, failing disks and wrong clocks.
 
 use crate::gate;
 use anyhow::{Result, ensure};
@@ -16,13 +16,13 @@ fn a_wrong_etcd_is_refused() -> Result<()> {
     let etcd = folder.join("etcd");
     fs_err::create_dir(&folder)?;
     cluster.etcd_from(1, &folder);
-    refused(&mut cluster, "no etcd in")?;
+    refused(&mut cluster, "EtcdBinaryUnusable", "etcd not found in")?;
     fs_err::write(&etcd, "#!/bin/sh\necho etcd Version: 2.3.8\n")?;
-    refused(&mut cluster, "is not executable")?;
+    refused(&mut cluster, "EtcdBinaryUnusable", "is not executable")?;
     mode(&etcd, 0o755)?;
-    refused(&mut cluster, "cannot be used: install etcd 3.4 to 3.7")?;
+    refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
     fs_err::write(&etcd, "#!/bin/sh\nexit 3\n")?;
-    refused(&mut cluster, "cannot be used: install etcd 3.4 to 3.7")?;
+    refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
     ensure!(!cluster.disk(1).join("member").exists(), "something was written");
     cluster.passed(&LogGate::new())
 }
@@ -39,22 +39,22 @@ fn wrong_certificates_are_refused() -> Result<()> {
             (Wrong::Missing, "does not exist"),
             (Wrong::Expired, "expired"),
             (Wrong::OldAuthority, "ca.crt expired"),
-            (Wrong::Authority, "authority"),
+            (Wrong::Authority, "fails verification against the CA"),
             (Wrong::Usage, "extended key usage"),
-            (Wrong::Key, "does not belong to"),
+            (Wrong::Key, "does not match certificate"),
         ] {
             cluster.spoil(file, wrong)?;
-            refused(&mut cluster, why)?;
+            refused(&mut cluster, "CertificateInvalid", why)?;
         }
         cluster.spoil(file, Wrong::Host)?;
         if file == "peer" {
-            refused(&mut cluster, "not valid for name")?;
+            refused(&mut cluster, "CertificateInvalid", "not valid for name")?;
         }
         cluster.spoil(file, Wrong::Nothing)?;
     }
     ensure!(!cluster.disk(1).join("member").exists(), "something was written");
     cluster.spoil("server", Wrong::Host)?;
-    let told = "whoever goes to this node by its address will refuse this certificate";
+    let told = "certificate has no SAN for this node's IP address";
     cluster.start(1)?;
     wait_for(PATIENCE, "it to warn", || -> Result<()> {
         ensure!(cluster.log(1)?.contains(told), "it says nothing of it");
@@ -93,7 +93,7 @@ fn a_wrong_certificate_stops_its_own_machine_alone() -> Result<()> {
     let members = cluster.is_whole("at birth")?;
     cluster.power_off(1)?;
     cluster.spoil("peer", Wrong::Expired)?;
-    refused(&mut cluster, "expired")?;
+    refused(&mut cluster, "CertificateInvalid", "expired")?;
     cluster.serves("beside a machine with a wrong certificate")?;
     cluster.spoil("peer", Wrong::Nothing)?;
     cluster.start(1)?;
@@ -114,9 +114,9 @@ fn certificates_that_expire_are_renewed_without_a_stop() -> Result<()> {
     ensure!(cluster.lets_in(1, 2379, ours)?, "n1 refuses its clients");
     for n in cluster.all() {
         wait_for(PATIENCE, "the certificates to expire", || -> Result<()> {
-            let told = cluster.told(n, &[])?;
+            let told = cluster.told(n, &[])?.split("\n            ").map(str::trim_start).collect::<Vec<_>>().join(" ");
             for kind in ["server", "peer"] {
-                let line = told.lines().find(|line| line.contains(&format!("the certificate {kind} expired at")));
+                let line = told.lines().find(|line| line.contains(&format!("the {kind} certificate expired at")));
                 ensure!(line.is_some_and(|line| line.contains(&format!("pki/n{n}/{kind}.crt"))), "{told}");
             }
             Ok(())
@@ -124,7 +124,7 @@ fn certificates_that_expire_are_renewed_without_a_stop() -> Result<()> {
     }
     ensure!(!cluster.lets_in(1, 2379, ours)?, "clients trust what has expired");
     cluster.kill_etcd(1)?;
-    cluster.tells("may be dead, but gossip reaches it")?;
+    cluster.tells("not confirmed dead: its node is still reachable by gossip")?;
     for n in [2, 3] {
         ensure!(cluster.status(n)?["serves"] == true, "n{n} does not serve with connections that it has");
     }
@@ -138,12 +138,13 @@ fn certificates_that_expire_are_renewed_without_a_stop() -> Result<()> {
 }
 
 /// The e2d of the first machine ends with 78, and has said this.
-fn refused(cluster: &mut Cluster, why: &str) -> Result<()> {
+fn refused(cluster: &mut Cluster, code: &str, why: &str) -> Result<()> {
     cluster.start(1)?;
     let status = cluster.ends(1)?;
     let log = cluster.log(1)?;
     let last = log.lines().rev().take(4).collect::<Vec<_>>().join("\n");
     ensure!(status.code() == Some(78), "it ended with {status}: {last}");
+    ensure!(last.contains(&format!("error: {code}: ")), "expected {code}: {last}");
     ensure!(last.contains(why), "it does not say {why:?}, but {last}");
     Ok(())
 }
@@ -208,9 +209,9 @@ fn a_full_data_disk_heals_when_there_is_room() -> Result<()> {
     cluster.lost_nothing("by a full disk")?;
     let on_it = "it lies on the full disk";
     let gate = gate()
-        .allow("the decision log cannot be written", on_it)
-        .allow("degraded", "etcd crash-loops on the full disk")
-        .allow("record of etcd's process not completed", "so does it, and the process is found without it");
+        .allow("failed to write the decision log", on_it)
+        .allow("EtcdCrashLoop", "etcd crash-loops on the full disk")
+        .allow("failed to update etcd process state file", "so does it, and the process is found without it");
     cluster.passed(&gate)
 }
 
@@ -228,7 +229,7 @@ fn a_restore_waits_for_room() -> Result<()> {
     cluster.wipe(1)?;
     cluster.mount_small(1, "n1", "8m", &[])?;
     cluster.start(1)?;
-    cluster.tells("and its file system has")?;
+    cluster.tells("not enough disk space for")?;
     cluster.resize(1, "n1", "30m")?;
     cluster.tells("no space left on device")?;
     cluster.resize(1, "n1", "400m")?;
@@ -274,11 +275,11 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
     }
     cluster.start_all()?;
     for n in cluster.all() {
-        cluster.waits(n, "not proved gone")?;
+        cluster.waits(n, "MemberLossUnconfirmed")?;
     }
     cluster.lasts(Duration::from_secs(15));
     for n in cluster.all() {
-        cluster.waits(n, "not proved gone")?;
+        cluster.waits(n, "MemberLossUnconfirmed")?;
         cluster.unplug(n)?;
         cluster.mount_disk(n)?;
     }
@@ -305,7 +306,7 @@ fn a_data_disk_that_is_named_is_waited_for() -> Result<()> {
     fs_err::remove_file(&mark)?;
     cluster.start(3)?;
     wait_for(PATIENCE, "n3 to say what it waits for", || -> Result<()> {
-        ensure!(cluster.log(3)?.contains("waiting for the data disk"), "it says nothing of it");
+        ensure!(cluster.log(3)?.contains("DataDiskMissing"), "it says nothing of it");
         Ok(())
     })?;
     cluster.lasts(Duration::from_secs(5));
@@ -315,7 +316,7 @@ fn a_data_disk_that_is_named_is_waited_for() -> Result<()> {
     fs_err::write(&mark, "")?;
     ensure!(cluster.is_whole("with its disk")? == members, "the members have changed");
     cluster.lost_nothing("by a disk that came late")?;
-    cluster.passed(&gate().allow("waiting for the data disk, nothing is started", "it is not there"))
+    cluster.passed(&gate().allow("DataDiskMissing", "it is not there"))
 }
 
 /// S3 S21: a machine is told on which device its data lies, and sees no disks in `/dev`, as its unit has it. It waits for
@@ -324,7 +325,7 @@ fn a_data_disk_that_is_named_is_waited_for() -> Result<()> {
 fn a_data_disk_is_known_without_its_node() -> Result<()> {
     let mut cluster = Setup::new("device", 1).build()?;
     let (disk, other) = (cluster.device("disk")?, cluster.device("other")?);
-    let waiting = "waiting for the data disk, nothing is started";
+    let waiting = "DataDiskMissing";
     cluster.flags(1, &["--data-disk", disk.node().as_str()]);
     for there in [None, Some(&other)] {
         cluster.hide_devices(1, there)?;
@@ -332,7 +333,7 @@ fn a_data_disk_is_known_without_its_node() -> Result<()> {
         wait_for(PATIENCE, "n1 to say what it waits for", || -> Result<()> {
             let log = cluster.log(1)?;
             let last = log.lines().last().unwrap_or_default();
-            let lies = there.map_or("but on ".to_owned(), |other| format!("but on {}", other.node()));
+            let lies = there.map_or(" is on ".to_owned(), |other| format!(" is on {}", other.node()));
             ensure!(last.contains(waiting) && last.contains(&lies), "{last}");
             Ok(())
         })?;

@@ -1,4 +1,4 @@
-//! Planned and unplanned ends of e2d alone, and a life without a store.
+//! Graceful stops and crashes of e2d, and operation without a backup store.
 
 use crate::gate;
 use anyhow::{Result, ensure};
@@ -47,7 +47,7 @@ fn a_leader_that_stops_hands_over() -> Result<()> {
         let status = cluster.ends(leader)?;
         ensure!(status.success(), "n{leader} ended with {status}");
         ensure!(cluster.etcd_pid(leader).is_err(), "its etcd runs on");
-        ensure!(cluster.log(leader)?.contains("\"leadership handed over\""), "n{leader} did not hand over");
+        ensure!(cluster.log(leader)?.contains("\"leadership transferred\""), "n{leader} did not hand over");
         cluster.serves("without the former leader")?;
         cluster.start(leader)?;
         ensure!(cluster.is_whole("after its return")? == members, "the members have changed");
@@ -89,7 +89,7 @@ fn three_nodes_without_a_store() -> Result<()> {
     cluster.start(1)?;
     cluster.start(2)?;
     for n in [1, 2] {
-        cluster.waits(n, "2 of 3 nodes are here")?;
+        cluster.waits_with(n, "NotEnoughNodes", "2 of 3")?;
     }
     ensure!(cluster.clusters_ever()?.is_empty(), "two of three have started an etcd");
     cluster.start(3)?;

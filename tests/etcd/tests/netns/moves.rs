@@ -1,4 +1,4 @@
-//! Clusters of the program before, which move over: with their disks, or with their last backup.
+//! Migration from Go e2d, using its disks or its last backup.
 
 use crate::gate;
 use anyhow::{Context as _, Result, bail, ensure};
@@ -7,7 +7,7 @@ use e2d_testkit::{EtcdVersion, blocks, wait_for};
 use e2d_tests_etcd::{Cluster, PATIENCE, Setup, Store, mode};
 use serde_json::Value;
 
-const OLD_CLUSTERS: &str = include_str!("../../../../docs/runbooks/old-clusters.md");
+const OLD_CLUSTERS: &str = include_str!("../../../../docs/migration.md");
 
 /// What the program before backed up, and what was in it.
 fn old(file: &str) -> String {
@@ -95,7 +95,7 @@ fn three_nodes_begin_with_the_last_backup_of_the_program_before() -> Result<()> 
     cluster.start_all()?;
     let key = cluster.folder().join("backup.key").to_string();
     for n in cluster.all() {
-        cluster.waits(n, "before somebody says that theirs is gone")?;
+        cluster.waits(n, "ImportRequired")?;
         cluster.unplug(n)?;
         cluster.flags(n, &["--import", "--snapshot-key-file", &key]);
     }
@@ -121,7 +121,7 @@ fn a_cluster_moves_over_and_back_by_hand() -> Result<()> {
     mode(&key, 0o600)?;
     fs_err::create_dir(&before)?;
     cluster.start_all()?;
-    cluster.waits(2, "before somebody says that theirs is gone")?;
+    cluster.waits(2, "ImportRequired")?;
     cluster.tells("`e2d snapshot import`")?;
     let typed = blocks(OLD_CLUSTERS);
     let [_, import, back] = typed[..] else { bail!("{typed:?}") };

@@ -1,4 +1,4 @@
-//! Who has no key learns nothing and changes nothing.
+//! A client without keys can neither read nor change anything.
 
 use crate::gate;
 use anyhow::{Result, ensure};
@@ -22,9 +22,9 @@ fn a_stranger_meets_nobody() -> Result<()> {
             cluster.other_keys(stranger)?;
         }
         cluster.start(stranger)?;
-        cluster.waits(stranger, "1 of 3 nodes are here")?;
+        cluster.waits_with(stranger, "NotEnoughNodes", "1 of 3")?;
         cluster.lasts(Duration::from_secs(5));
-        cluster.waits(stranger, "1 of 3 nodes are here")?;
+        cluster.waits_with(stranger, "NotEnoughNodes", "1 of 3")?;
         for n in cluster.all() {
             ensure!(alive(&cluster, n)? == 2, "n{n} has met the stranger");
         }
@@ -121,7 +121,7 @@ fn keys_of_gossip_are_changed_while_all_run() -> Result<()> {
             cluster.e2d(n)?.signal(Signal::HUP)?;
             wait_for(PATIENCE, "the keys to be read again", || -> Result<()> {
                 // The certificates of etcd's peers and clients come first.
-                let read = cluster.log(n)?.matches("certificate read again").count();
+                let read = cluster.log(n)?.matches("certificate reloaded").count();
                 ensure!(read >= 2 * rounds, "{read} times");
                 Ok(())
             })?;
@@ -136,7 +136,7 @@ fn keys_of_gossip_are_changed_while_all_run() -> Result<()> {
     }
     cluster.other_keys(stranger)?;
     cluster.start(stranger)?;
-    cluster.waits(stranger, "1 of 3 nodes are here")?;
+    cluster.waits_with(stranger, "NotEnoughNodes", "1 of 3")?;
     cluster.lasts(Duration::from_secs(5));
     ensure!(alive(&cluster, stranger)? == 0, "who has the former key has met somebody");
     cluster.unplug(stranger)?;

@@ -1,4 +1,4 @@
-//! What etcd's databases need while a cluster runs.
+//! Defragmentation and NOSPACE recovery in a running cluster.
 
 use crate::gate;
 use anyhow::{Context as _, Result, ensure};
@@ -20,7 +20,7 @@ fn an_etcd_3_4_out_of_space_takes_writes_again() -> Result<()> {
 }
 
 fn fills_up(version: EtcdVersion) -> Result<()> {
-    const OUT_OF_SPACE: &str = "etcd is out of space and takes no writes until its members are defragmented";
+    const OUT_OF_SPACE: &str = "NoSpaceAlarm";
     let mut cluster = Setup::new("out_of_space", 3).version(version).archives_every("1h").build()?;
     for n in cluster.all() {
         cluster.flags(n, &["--etcd-quota-bytes", "16MiB"]);
@@ -34,7 +34,7 @@ fn fills_up(version: EtcdVersion) -> Result<()> {
     }
     let said = |n: u8, text: &str| cluster.log(n).is_ok_and(|log| log.contains(text));
     ensure!(cluster.all().any(|n| said(n, OUT_OF_SPACE)), "the quota was never used up");
-    ensure!(cluster.all().any(|n| said(n, "etcd takes writes again")), "it did not say that it is over");
+    ensure!(cluster.all().any(|n| said(n, "NOSPACE alarm cleared")), "it did not say that it is over");
     cluster.serves("after it was full")?;
     wait_for(PATIENCE, "the last alarm to be taken back", || -> Result<()> {
         let alarms = cluster.etcdctl(&["alarm", "list"])?;
@@ -90,7 +90,7 @@ fn has_holes(version: EtcdVersion) -> Result<()> {
     })?;
     let done = one_at_a_time(&cluster)?;
     // Whoever leads by then: on a busy machine that may be another one than before.
-    let gave_way = |n: u8| cluster.log(n).is_ok_and(|log| log.contains("\"leadership handed over\""));
+    let gave_way = |n: u8| cluster.log(n).is_ok_and(|log| log.contains("\"leadership transferred\""));
     ensure!(cluster.all().any(gave_way), "nobody handed leadership over before its turn: {done:?}");
     ensure!(cluster.is_whole("in the end")? == members, "the members have changed");
     cluster.lost_nothing("by defragmentations")?;

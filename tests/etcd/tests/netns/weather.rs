@@ -1,4 +1,4 @@
-//! Backups on a bad line to the bucket, and by leaders that do not know that they are none.
+//! Backups over an unreliable connection to S3, and from deposed leaders.
 
 use crate::gate;
 use anyhow::{Context as _, Result, ensure};
@@ -136,5 +136,5 @@ fn a_bad_line_to_the_bucket_loses_nothing() -> Result<()> {
     let lost = cluster.lost()?;
     ensure!(lost.iter().all(|write| *write > safe), "lost {lost:?}, and {safe} was acknowledged two seconds before");
     ensure!(cluster.header()?.1 > before, "S9");
-    cluster.passed(&gate().allow("some archives or their checks cannot be read", "some look while the past is shown"))
+    cluster.passed(&gate().allow("SnapshotUnreadable", "some look while the past is shown"))
 }
