@@ -3,13 +3,13 @@
 set -eu
 cd "$(dirname "$0")"
 
-# The units, and the worst exposure of each that is accepted, in tenths; see README.md for what remains and why.
+# Each unit with its maximum exposure score, in tenths. README.md explains the remaining exposure.
 units='e2d:13 e2d-renew:14 kube-apiserver:14 kube-controller-manager:12 kube-scheduler:12 aws-iam-authenticator:12'
 
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT
 cp -r ./*.service ./*.timer ./*.service.d "$root"
-# The programs need not be installed: any that is there stands in for them.
+# Substitute /bin/true, so that the binaries need not be installed.
 sed -i 's|^ExecStart=/usr/bin/[a-z0-9-]*|ExecStart=/bin/true|; s|man:e2d(1)|https://example.invalid/|' "$root"/*.service
 
 for file in "$root"/*.service "$root"/*.timer; do
@@ -34,7 +34,7 @@ for unit in $units; do
     tail -n 1 "$root/security"
 done
 
-# What the program's behaviour rests on.
+# Settings that e2d depends on.
 for line in Type=notify KillMode=process 'RestartPreventExitStatus=2 78' TimeoutStartSec=infinity OOMPolicy=continue \
     StartLimitIntervalSec=0 LimitCORE=0 UMask=0077 EnvironmentFile=-/etc/e2d/e2d.env \
     'After=network.target nss-lookup.target'; do
@@ -44,15 +44,15 @@ for line in Type=notify KillMode=process 'RestartPreventExitStatus=2 78' Timeout
     }
 done
 
-# `systemctl kill` signals the whole unit if it is not told otherwise, and etcd dies of SIGHUP.
-documents='e2d.service README.md ../../README.md ../../SECURITY.md ../../CHANGELOG.md'
+# By default `systemctl kill` signals the whole unit, and SIGHUP terminates etcd.
+documents='e2d.service README.md ../../docs/certificates.md ../../README.md ../../SECURITY.md ../../CHANGELOG.md'
 if grep -nE 'kill .*(HUP|-s *1\b)' $documents | grep -v -e --kill-whom=main; then
-    echo 'SIGHUP is for e2d alone: --kill-whom=main' >&2
+    echo 'SIGHUP must go to e2d only; add --kill-whom=main' >&2
     exit 1
 fi
 for document in e2d.service README.md; do
     grep -q -e 'systemctl kill --kill-whom=main --signal=HUP e2d' "$document" || {
-        echo "$document does not say how certificates are read again" >&2
+        echo "$document does not document how to send SIGHUP to e2d" >&2
         exit 1
     }
 done
