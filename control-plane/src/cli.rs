@@ -1,4 +1,4 @@
-//! The command line of `control-plane`. Standard output is data; everything else goes to standard error.
+//! The `control-plane` command line. Data goes to standard output; progress and errors go to standard error.
 
 mod boot;
 mod config;
@@ -8,52 +8,53 @@ mod local;
 mod secrets;
 mod vault;
 
+use crate::code::Code;
 use clap::{Parser, Subcommand};
 use e2d_terminal::exit::Failure;
 use std::error::Error;
 use std::ffi::OsString;
 
-/// Builds and runs the control plane of a Kubernetes cluster.
+/// Set up and run a Kubernetes control plane on e2d.
 #[derive(Debug, Parser)]
 #[command(name = "control-plane", version, propagate_version = false, max_term_width = 100)]
 pub struct Cli {
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub verb: Verb,
 }
 
-/// What to do.
+/// The top-level commands.
 #[derive(Debug, Subcommand)]
 pub enum Verb {
-    /// Check and show a cluster file
+    /// Validate, print or convert a cluster file
     Config(config::ConfigArgs),
-    /// Make the secrets that a cluster's controllers share
+    /// Generate or copy a cluster's CAs and shared keys
     Secrets(secrets::SecretsArgs),
-    /// Write a kubeconfig for an administrator
+    /// Write a kubeconfig with an admin certificate or AWS IAM authentication
     Kubeconfig(kubeconfig::KubeconfigArgs),
-    /// Make this machine a controller
+    /// Configure this machine as a control plane node and start its components
     Boot(boot::BootArgs),
-    /// Run a whole control plane on this machine
+    /// Run a development control plane on this machine
     Local(local::LocalArgs),
     /// Print a shell completion script
     Completions {
         /// Shell to complete for
         shell: clap_complete::Shell,
     },
-    /// Generate files for packages
+    /// Generate man pages and reference documentation
     #[command(subcommand, hide = true)]
     Generate(generate::Generate),
 }
 
-/// Understands the program's arguments, the first of which is its name.
+/// Parses the command line, including the binary's name.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failure> {
     Cli::try_parse_from(arguments).map_err(Failure::Usage)
 }
 
 impl Cli {
-    /// Does it.
+    /// Runs the command.
     pub fn carry_out(self) -> Result<(), Failure> {
-        match self.verb {
+        let outcome = match self.verb {
             Verb::Config(args) => args.carry_out(),
             Verb::Secrets(args) => args.carry_out(),
             Verb::Kubeconfig(args) => args.carry_out(),
@@ -61,12 +62,14 @@ impl Cli {
             Verb::Local(args) => args.carry_out(),
             Verb::Completions { shell } => generate::completions(shell),
             Verb::Generate(what) => what.carry_out(),
-        }
+        };
+        outcome.map_err(|failure| failure.reason(Code::SystemError))
     }
 }
 
-/// A failure of several things that have no advice of their own.
+/// Converts an `anyhow` error to a failure with its reason code.
 fn failed(error: anyhow::Error) -> Failure {
+    let code = Code::of(&error);
     let error: Box<dyn Error + Send + Sync> = error.into();
-    Failure::boxed(e2d_terminal::exit::Exit::Failed, error, None)
+    Failure::boxed(e2d_terminal::exit::Exit::Failed, error, None).reason(code)
 }

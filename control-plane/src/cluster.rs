@@ -1,7 +1,7 @@
-//! The cluster file: all that an operator says about their clusters, in one YAML file.
+//! The cluster file: the YAML description of an environment's control planes.
 //!
-//! Field names, meanings and defaults are those of the system before, whose own file is taken as it is. What it
-//! took from its surroundings stands in the file too, and is needed only where a cloud is.
+//! Field names and defaults match the Pulumi module, whose stack files are also accepted. Doc comments on these types
+//! become the JSON Schema and the reference page; a field that nothing reads must say "Not used yet".
 
 mod check;
 mod old;
@@ -21,216 +21,218 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::net::IpAddr;
 
-/// Clusters, and the account and region that they are in.
+/// An environment (one AWS account and region) and its clusters.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ClusterFile {
-    /// The control planes, one entry each.
+    /// Clusters in this environment.
     pub clusters: Vec<Cluster>,
-    /// First part of the environment's name.
+    /// Organization prefix of the environment name, such as `acme`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
-    /// What the environment is for, such as `sandbox`.
+    /// Purpose part of the environment name, such as `sandbox`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub purpose: Option<String>,
-    /// How far it is on its way, such as `dev`.
+    /// Deployment stage in the environment name, such as `dev` or `prod`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub phase: Option<String>,
-    /// The cloud's region.
+    /// AWS region in the environment name. It does not select the region of AWS API calls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
-    /// The environment's name, if it is not made of `namespace`, the cloud, `region`, `purpose` and `phase`.
+    /// Environment name. Defaults to `NAMESPACE-aws-REGION-PURPOSE-PHASE`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sysenv: Option<String>,
-    /// Domain under which each environment has its public zone.
+    /// Base domain of the API endpoint, `controller.[NAME.]ENVIRONMENT.DOMAIN`, which goes into certificates,
+    /// kubeconfigs and the service account issuer. No DNS record is created.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_base_domain: Option<String>,
-    /// Prefix of tags, and last part of a cluster's own domain.
+    /// Prefix of the EC2 tags that become Node labels, and suffix of the default `cluster_domain`.
     #[serde(default = "thunder")]
     pub tag_namespace: String,
-    /// What stands between the prefix and the rest of a tag.
+    /// Separator between `tag_namespace` and the rest of a tag key.
     #[serde(default = "colon")]
     pub tag_separator: String,
-    /// The team that is responsible: a tag.
+    /// Owning team, for resource tags. Not used yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub team: Option<String>,
-    /// Who may log in to the machines.
+    /// SSH users on the controllers. Not used yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ssh_users: Vec<SshUser>,
-    /// The colour of the shell's prompt on the machines.
+    /// Shell prompt color on the controllers. Not used yet.
     #[serde(default = "green")]
     pub prompt_color: String,
-    /// Who owns the machine images: an account, or `self`.
+    /// AMI owner: an AWS account ID or `self`. Not used yet.
     #[serde(default = "own")]
     pub ami_owner: String,
-    /// The machine image, if it is not the newest whose name begins with `ami_name_prefix`.
+    /// AMI ID, instead of the newest AMI that matches `ami_name_prefix`. Not used yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ami_id: Option<String>,
-    /// What the machine image's name begins with.
+    /// AMI name prefix. Not used yet.
     #[serde(default = "image")]
     pub ami_name_prefix: String,
-    /// The bucket of all clusters' backups, if it is not named after the environment.
+    /// S3 bucket for all clusters' backups. Not used yet: pass `--backups` to `control-plane boot`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backups_bucket: Option<String>,
-    /// Days for which backups are kept, but for those that a restore would need. If it is not given, e2d's own settings count, by which some are kept for a year.
+    /// Backup retention in days, 1 to 365. Backups that a restore needs are always kept. Defaults to e2d's retention
+    /// policy, which keeps some snapshots for a year.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub e2d_snapshot_retention_time: Option<u32>,
 }
 
-/// Somebody who may log in to the machines.
+/// An SSH user on the controllers. Not used yet.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SshUser {
-    /// The user's name.
+    /// Login name.
     pub name: String,
-    /// The groups that the user is in.
+    /// Unix groups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub groups: Vec<String>,
-    /// The user's public keys.
+    /// SSH public keys.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ssh_authorized_keys: Vec<String>,
 }
 
-/// One control plane.
+/// A Kubernetes control plane.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a switch of its own in the file")]
 pub struct Cluster {
-    /// Its name, if it is not that of the environment.
+    /// Cluster name. Defaults to the environment name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The range that Services get their addresses from, such as `10.24.192.0/21`. The API server is at the first address after that of
-    /// the network.
+    /// CIDR for Service cluster IPs, such as `10.24.192.0/21`. The `kubernetes` Service gets the first host address.
     #[schemars(with = "String")]
     pub service_cidr: IpNet,
-    /// A DNS domain of its own, besides `cluster.local`; if none is given, the name and `tag_namespace`.
+    /// Cluster DNS domain in addition to `cluster.local`. Defaults to `NAME.TAG_NAMESPACE`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_domain: Option<String>,
-    /// Where in `service_cidr` the cluster's DNS server is, counted from the address of the network.
+    /// Offset of the cluster DNS address in `service_cidr`, counted from the network address.
     #[serde(default = "ten")]
     pub coredns_clusterip_index: u32,
-    /// The port of the API server.
+    /// API server port.
     #[serde(default = "https")]
     pub api_port: u16,
-    /// Who makes the cgroups of Pods: the container runtime must say the same.
+    /// Cgroup driver of the kubelet and containerd.
     #[serde(default)]
     pub cgroup_driver: CgroupDriver,
-    /// Whether a machine that has only the first version of cgroups is refused.
+    /// Whether the kubelet refuses to start on a cgroup v1 host.
     #[serde(default = "yes")]
     pub fail_cgroup_v1: bool,
-    /// The kind of private keys that are made.
+    /// Algorithm of generated private keys.
     #[serde(default)]
     pub key_type: Keys,
-    /// Whether people and machines show who they are by AWS's identities: `aws-iam-authenticator` runs on the controllers then.
+    /// Whether controllers run `aws-iam-authenticator`, so that clients can authenticate with AWS IAM.
     #[serde(default = "yes")]
     pub enable_iam_authenticator: bool,
-    /// Issuers of tokens for service accounts, before those that the cluster has by itself: URLs. The first issues, and all are taken. To change it,
-    /// name the present one and then the new one, and when all controllers have booted, the new one first.
+    /// Service account token issuers, placed before the built-in ones. The first is used for new tokens, and all are
+    /// accepted. To change the issuer, list the current one and then the new one, boot all controllers, then put the
+    /// new one first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub service_account_issuers: Vec<String>,
-    /// The kind of machine that controllers are.
+    /// EC2 instance type of the controllers. Not used yet.
     #[serde(default = "machine")]
     pub instance_type: String,
-    /// The size of a controller's disk in GiB. etcd's data is on it.
+    /// Size in GiB of a controller's root volume, which holds the etcd data. Not used yet.
     #[serde(default = "twenty")]
     pub rootfs_size_gb: u32,
-    /// What gives Pods their network.
+    /// CNI plugin. Not used yet.
     #[serde(default)]
     pub cni_provider: CniProvider,
-    /// Whether the cluster's DNS server is installed.
+    /// Whether to install the cluster DNS server. Not used yet.
     #[serde(default = "yes")]
     pub enable_coredns: bool,
-    /// Other clusters whose names are resolved here too.
+    /// Other clusters to forward DNS queries to. Not used yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub coredns_domains: Vec<PeerDomain>,
-    /// Whether secrets may lie in a repository, sealed.
+    /// Whether to install the Sealed Secrets controller. Not used yet.
     #[serde(default)]
     pub enable_sealed_secrets: bool,
-    /// Whether machines outside of the cluster reach its Services by their addresses.
+    /// Whether to route Service cluster IPs from outside the cluster. Not used yet.
     #[serde(default)]
     pub enable_clusterip_routes: bool,
-    /// Whether the namespaces `frontend` and `backend` are made.
+    /// Whether to create the `frontend` and `backend` namespaces. Not used yet.
     #[serde(default = "yes")]
     pub install_default_namespaces: bool,
-    /// Whether the default services are installed.
+    /// Whether to install the default services. Not used yet.
     #[serde(default = "yes")]
     pub install_default_services: bool,
-    /// More namespaces.
+    /// Additional namespaces to create. Not used yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extra_namespaces: Vec<String>,
-    /// More Helm charts.
+    /// Additional Helm charts to install. Not used yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extra_helm_charts: Vec<HelmChart>,
-    /// More secrets.
+    /// Additional Kubernetes Secrets to create. Not used yet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extra_secrets: Vec<Secret>,
-    /// The address that is told of nodes which the cloud is going to end.
+    /// Webhook URL for node termination notices. Not used yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node_termination_webhook_url: Option<String>,
-    /// What it is told: a Go template.
+    /// Go template for the body of node termination notices. Not used yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node_termination_webhook_template: Option<String>,
-    /// Whether Datadog's agent reads the API server's audit log.
+    /// Whether the Datadog agent collects the API server audit log. Not used yet.
     #[serde(default)]
     pub dd_forward_audit_logs: bool,
-    /// A mirror of Docker Hub, which is asked first: a URL.
+    /// URL of a Docker Hub mirror that containerd tries first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub docker_registry_cache: Option<String>,
 }
 
-/// What gives Pods their network.
+/// A CNI plugin.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum CniProvider {
-    /// AWS's, by which Pods have addresses of the VPC.
+    /// Amazon VPC CNI, which gives Pods VPC addresses.
     #[default]
     AwsCni,
 }
 
-/// Another cluster, whose names are resolved here too.
+/// Another cluster to forward DNS queries to. Not used yet.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PeerDomain {
-    /// The environment that it is in.
+    /// Environment name of the other cluster.
     pub sysenv: String,
-    /// The address of its DNS server.
+    /// IP address of the other cluster's DNS server.
     #[schemars(with = "String")]
     pub resolver: IpAddr,
 }
 
-/// A Helm chart.
+/// A Helm chart to install. Not used yet.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HelmChart {
-    /// Its name.
+    /// Chart name.
     pub chart: String,
-    /// The namespace that it is installed in.
+    /// Namespace to install the chart in.
     pub namespace: String,
-    /// Where it is found.
+    /// Chart repository URL.
     pub repo: String,
-    /// Its version.
+    /// Chart version.
     pub version: String,
-    /// What it is told.
+    /// Helm values for the chart.
     pub values: BTreeMap<String, serde_json::Value>,
-    /// Whether its own definitions of resources are left out.
+    /// Whether to skip the chart's CRDs.
     #[serde(default)]
     pub skip_crd_rendering: bool,
 }
 
-/// An opaque secret of the cluster.
+/// A Kubernetes Secret of type `Opaque`. Not used yet.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Secret {
-    /// Its name.
+    /// Secret name.
     pub name: String,
-    /// Its namespace.
+    /// Namespace of the Secret.
     pub namespace: String,
-    /// What it holds.
+    /// Keys and plaintext values of the Secret.
     pub string_data: BTreeMap<String, String>,
-    /// Its labels.
+    /// Labels of the Secret.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub labels: BTreeMap<String, String>,
-    /// Its annotations.
+    /// Annotations of the Secret.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
 }
@@ -243,18 +245,18 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// Who makes the cgroups of Pods.
+/// A cgroup driver.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum CgroupDriver {
-    /// systemd, which owns them on a machine that it runs.
+    /// Cgroups managed through systemd. Use this on systemd hosts.
     #[default]
     Systemd,
-    /// The kubelet itself, where there is no systemd.
+    /// Cgroups managed directly, for hosts without systemd.
     Cgroupfs,
 }
 
-/// A kind of private keys.
+/// A private key algorithm.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Keys {

@@ -1,7 +1,7 @@
-//! What makes a machine a controller: its certificates, files and programs, as a pure function of the cluster file and the machine.
+//! The desired state of a controller: certificates, files and components, as a pure function of the cluster file and
+//! the machine.
 //!
-//! Nothing here reads or writes anything. One file each for the programs; the whole is put together in [`Controller::services`] and
-//! [`Controller::files`].
+//! Each component has a submodule. [`Controller::services`] and [`Controller::files`] combine them.
 
 mod api_server;
 mod authenticator;

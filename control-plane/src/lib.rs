@@ -1,26 +1,27 @@
-//! Turns machines into the controllers of a Kubernetes cluster.
+//! Configures machines as Kubernetes control plane nodes (controllers).
 //!
-//! | module | it |
+//! | module | role |
 //! |---|---|
-//! | [`cluster`] | reads the cluster file, in which an operator says all that there is to say |
-//! | [`machine`] | who a controller is |
-//! | [`controller`] | makes of both, purely, the certificates, files and programs of one controller |
-//! | [`boot`] | brings a machine to what that says |
-//! | [`units`] | runs its programs under systemd |
-//! | [`turn`] | never restarts those of two controllers at once |
-//! | [`registration`] | tells the cluster of it |
-//! | [`local`] | a whole control plane on this machine |
-//! | [`probe`] | whether a program is ready |
-//! | [`tree`], [`service`] | a file and a program as data |
+//! | [`cluster`], [`machine`] | inputs: the cluster file and the machine's identity |
+//! | [`controller`] | desired state: certificates, files and components, as a pure function of the inputs |
+//! | [`boot`] | observes the machine, plans typed changes and applies them |
+//! | [`restart`] | limits restarts to one controller at a time |
+//! | [`tree`], [`systemd`], [`registration`], [`probe`] | IO: files, units, the Kubernetes API, readiness checks |
+//! | [`service`] | a component as data |
+//! | [`local`] | a development control plane on one machine |
+//! | [`cli`], [`code`] | the command line and its reason codes |
 
 pub mod boot;
 pub mod cli;
 pub mod cluster;
+pub mod code;
 mod compat;
 pub mod controller;
+mod error;
 pub mod local;
 pub mod machine;
 pub mod probe;
+mod progress;
 pub mod registration;
 pub mod restart;
 pub mod service;

@@ -1,9 +1,9 @@
-//! A whole control plane on this machine: the files of [`crate::boot`] under a folder for each controller, the real programs, and a supervisor that
-//! plays systemd and the cloud.
+//! A development control plane on one machine: the real components, configured by [`crate::boot`] in one directory per
+//! controller.
 //!
-//! One process, [`tend`], looks after everything. It is told what to do by files in the folder ([`place`]) and tells there how things are, so that
-//! every verb is a file written or read, and nothing is lost when either side ends. Three controllers stand in network namespaces; one stands on this
-//! machine's own address and takes no root.
+//! The [`supervisor`] process stands in for systemd and the cloud. [`commands`] talk to it through files in the state
+//! directory ([`place`]), so no request is lost if either side exits. Three controllers run in network namespaces; a
+//! single one uses the host's address and does not need root.
 
 pub mod commands;
 mod machine;

@@ -1,4 +1,4 @@
-//! Who a controller is: plain data, from the cloud's metadata or from whoever runs it.
+//! A machine's identity, from EC2 instance metadata or a machine file.
 
 use control_plane_aws::Identity;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! The program `control-plane`.
+//! Entry point of the `control-plane` binary.
 
 use control_plane::cli;
 use e2d_terminal::exit;

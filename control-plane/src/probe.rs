@@ -1,4 +1,4 @@
-//! Asks a program of a controller whether it is ready.
+//! Readiness probes for control plane components.
 
 use crate::service::Ready;
 use camino::Utf8Path;

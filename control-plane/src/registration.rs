@@ -1,65 +1,104 @@
-//! What a controller tells the cluster through its own API server: the rights of the control plane's programs, and that its Node is a controller's.
+//! Reads and writes RBAC objects and Node labels through the local API server.
 //!
-//! It takes an administrator, since kubelets may not say so of themselves and nobody has rights at first. That is a certificate of ten minutes
-//! that only this process holds, issued with the authority's key, which root alone can read. No program of a controller has as much.
+//! This needs cluster-admin access: a kubelet may not set its own role labels, and the bindings do not exist yet. Boot
+//! signs a ten-minute certificate with the root-only CA key and keeps it in memory. No component has that access.
 
+use crate::code::Code;
 use crate::controller::{Controller, FOLDER};
 use camino::Utf8Path;
 use e2d_pki::cluster::{MASTERS, Trust};
 use e2d_pki::kubeconfig::{Authority as Trusted, Credential, Kubeconfig};
 use e2d_pki::{Attribute, Authority, AuthorityError, KeyType, Leaf, LoadError, Name, Usage};
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Node;
 use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams, ValidationDirective};
 use kube::config::{KubeConfigOptions, KubeconfigError};
 use kube::{Client, Config};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
+use std::fmt;
 use std::time::Duration;
 
-/// Objects of RBAC, which `kubectl apply` takes too.
+/// The components' RBAC manifests, in a form that `kubectl apply` also accepts.
 pub const RIGHTS: &str = include_str!("registration.yaml");
-/// The labels by which Pods choose controllers.
-const LABELS: [&str; 2] = ["node-role.kubernetes.io/control-plane", "node-role.kubernetes.io/master"];
-/// Who these fields belong to.
-const MANAGER: &str = "control-plane";
-const LIFE: SignedDuration = SignedDuration::from_mins(10);
-const PATIENCE: Duration = Duration::from_secs(20);
+/// The field manager for server-side apply.
+const FIELD_MANAGER: &str = "control-plane";
+const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_mins(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
-/// Why the cluster was not told, or not all of it. Telling it again does the rest.
+/// A failed API operation. Earlier writes stay applied, and it is safe to retry.
 #[derive(Debug, thiserror::Error)]
 pub enum RegistrationError {
-    /// The authority is not there or cannot be used.
+    /// The CA is missing or invalid.
     #[error(transparent)]
     Authority(#[from] LoadError),
-    /// It issued nothing.
+    /// The admin certificate could not be issued.
     #[error(transparent)]
     Issue(#[from] AuthorityError),
-    /// No client can be made of the certificate.
-    #[error("no client of the API server can be made")]
+    /// The client configuration is invalid.
+    #[error("cannot configure the Kubernetes API client")]
     Client(#[from] KubeconfigError),
     /// The API server refused or did not answer.
-    #[error("the API server did not take {object}")]
+    #[error("Kubernetes API request failed ({object})")]
     Api {
-        /// Which object.
+        /// The object's kind and name.
         object: String,
-        /// What it said.
+        /// The client's error.
         source: Box<kube::Error>,
     },
     /// There is no such Node yet.
-    #[error("the API server has no Node {0}: its kubelet has not registered it")]
+    #[error("the kubelet has not registered Node {0}; see `journalctl --unit kubelet`")]
     NoNode(String),
 }
 
-/// An administrator of the API server on this machine.
+impl RegistrationError {
+    /// Returns the reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::Authority(_) => Code::InvalidClusterCa,
+            Self::Issue(_) => Code::CertificateNotIssued,
+            Self::Client(_) | Self::Api { .. } => Code::ApiRequestFailed,
+            Self::NoNode(_) => Code::NodeNotRegistered,
+        }
+    }
+}
+
+/// A planned write to the Kubernetes API.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Update {
+    /// Create a missing RBAC object.
+    CreateRbac(Value),
+    /// Correct an RBAC object that differs from its manifest.
+    PatchRbac(Value),
+    /// Set labels on the named Node.
+    LabelNode(String, BTreeMap<String, String>),
+}
+
+impl fmt::Display for Update {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::CreateRbac(object) => write!(f, "create {}", kind_and_name(object)),
+            Self::PatchRbac(object) => write!(f, "update {}", kind_and_name(object)),
+            Self::LabelNode(node, labels) => {
+                write!(f, "label Node {node}")?;
+                labels.iter().try_for_each(|(name, value)| write!(f, " {name}={value}"))
+            }
+        }
+    }
+}
+
+/// An admin client of the local API server.
 pub struct Registrar(Client);
 
 impl Registrar {
-    /// Becomes one. `root` has the files of this controller.
+    /// Creates a client from the CA under `root`.
     pub async fn new(controller: &Controller, root: &Utf8Path, now: Timestamp) -> Result<Self, RegistrationError> {
         let authority = Authority::load(&Trust::Kubernetes.files(&root.join(FOLDER)))?;
         let name = Name::new("control-plane-boot").with(Attribute::Organization, MASTERS);
         let leaf = Leaf::new("boot", name, Usage::Client).with_key(KeyType::EcdsaP256);
-        let (certificate, key) = authority.lend(&Leaf { life: LIFE, ..leaf }, now)?;
+        let (certificate, key) = authority.lend(&Leaf { life: CERTIFICATE_LIFETIME, ..leaf }, now)?;
         let text = Kubeconfig {
             cluster: &controller.name,
             server: &controller.own_api(),
@@ -70,62 +109,55 @@ impl Registrar {
         .to_yaml();
         let kubeconfig = kube::config::Kubeconfig::from_yaml(&text)?;
         let mut config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
-        (config.connect_timeout, config.read_timeout) = (Some(PATIENCE), Some(PATIENCE));
-        // Whatever the environment says: it is on this machine.
+        (config.connect_timeout, config.read_timeout) = (Some(REQUEST_TIMEOUT), Some(REQUEST_TIMEOUT));
+        // The server is on loopback, so ignore proxy variables.
         config.proxy_url = None;
-        let client = Client::try_from(config).map_err(|source| refused("a client", source))?;
+        let client = Client::try_from(config).map_err(|source| api_error("client setup", source))?;
         Ok(Self(client))
     }
 
-    /// What asks in its name, for ten minutes.
+    /// Returns the underlying client, which is valid for ten minutes.
     pub(crate) fn client(self) -> Client {
         self.0
     }
 
-    /// Brings the rights of the control plane's programs about, or only tells. Returns what was not so.
-    pub async fn rights(&self, apply: bool) -> Result<Vec<String>, RegistrationError> {
-        let mut changes = Vec::new();
-        for wanted in rights() {
-            let Some((api, name)) = self.api(&wanted) else { continue };
-            let object = format!("{} {name}", wanted["kind"].as_str().unwrap_or_default());
-            let found = api.get_opt(&name).await.map_err(|source| refused(&object, source))?;
-            let difference = match found.map(|found| json!(found)) {
-                None => "is missing",
-                Some(found) if says(&found, &wanted) => continue,
-                Some(_) => "says something else",
-            };
-            if apply {
-                let mut how = PatchParams::apply(MANAGER).force();
-                how.field_validation = Some(ValidationDirective::Strict);
-                let taken = api.patch(&name, &how, &Patch::Apply(&wanted)).await;
-                taken.map_err(|source| refused(&object, source))?;
+    /// Returns each object of [`RIGHTS`] with its current state in the cluster, if it exists.
+    pub(crate) async fn observe_rbac(&self) -> Result<Vec<(Value, Option<Value>)>, RegistrationError> {
+        let mut objects = Vec::new();
+        for desired in rbac_objects() {
+            let Some((api, name)) = self.api(&desired) else { continue };
+            let observed = api.get_opt(&name).await.map_err(|source| api_error(&kind_and_name(&desired), source))?;
+            objects.push((desired, observed.map(|observed| json!(observed))));
+        }
+        Ok(objects)
+    }
+
+    /// Returns the labels of a Node.
+    pub(crate) async fn observe_labels(&self, node: &str) -> Result<BTreeMap<String, String>, RegistrationError> {
+        let found = Api::<Node>::all(self.0.clone()).get_opt(node).await;
+        let found = found.map_err(|source| api_error(&format!("Node {node}"), source))?;
+        Ok(found.ok_or_else(|| RegistrationError::NoNode(node.into()))?.metadata.labels.unwrap_or_default())
+    }
+
+    /// Sends one update to the API server.
+    pub(crate) async fn apply(&self, update: &Update) -> Result<(), RegistrationError> {
+        match update {
+            Update::CreateRbac(object) | Update::PatchRbac(object) => {
+                let Some((api, name)) = self.api(object) else { return Ok(()) };
+                let mut params = PatchParams::apply(FIELD_MANAGER).force();
+                params.field_validation = Some(ValidationDirective::Strict);
+                let patched = api.patch(&name, &params, &Patch::Apply(object)).await;
+                patched.map(drop).map_err(|source| api_error(&kind_and_name(object), source))
             }
-            changes.push(format!("{object} {difference}"));
+            Update::LabelNode(node, labels) => {
+                let patch = Patch::Merge(json!({"metadata": {"labels": labels}}));
+                let patched = Api::<Node>::all(self.0.clone()).patch(node, &PatchParams::default(), &patch).await;
+                patched.map(drop).map_err(|source| api_error(&format!("Node {node}"), source))
+            }
         }
-        Ok(changes)
     }
 
-    /// Marks the Node of a controller, or only tells. Returns what was not so.
-    pub async fn mark(&self, controller: &Controller, apply: bool) -> Result<Vec<String>, RegistrationError> {
-        let node = &controller.machine.node;
-        let object = format!("Node {node}");
-        let nodes: Api<k8s_openapi::api::core::v1::Node> = Api::all(self.0.clone());
-        let found = nodes.get_opt(node).await.map_err(|source| refused(&object, source))?;
-        let found = found.ok_or_else(|| RegistrationError::NoNode(node.into()))?;
-        let labels = found.metadata.labels.unwrap_or_default();
-        let roles = LABELS.map(|role| (role.to_owned(), String::new()));
-        let wanted = roles.into_iter().chain(controller.labels());
-        let missing: BTreeMap<String, String> =
-            wanted.filter(|(name, value)| labels.get(name) != Some(value)).collect();
-        if apply && !missing.is_empty() {
-            let patch = Patch::Merge(json!({"metadata": {"labels": missing}}));
-            let taken = nodes.patch(node, &PatchParams::default(), &patch).await;
-            taken.map_err(|source| refused(&object, source))?;
-        }
-        Ok(missing.iter().map(|(name, value)| format!("{object} has no label {name}={value}")).collect())
-    }
-
-    /// Where an object is, and its name. `None`: it does not say what it is.
+    /// Returns an object's API and name, or `None` if it lacks `apiVersion`, `kind` or a name.
     fn api(&self, object: &Value) -> Option<(Api<DynamicObject>, String)> {
         let (group, version) = object["apiVersion"].as_str()?.split_once('/')?;
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, object["kind"].as_str()?));
@@ -137,26 +169,17 @@ impl Registrar {
     }
 }
 
-pub(crate) fn refused(object: &str, source: kube::Error) -> RegistrationError {
+pub(crate) fn api_error(object: &str, source: kube::Error) -> RegistrationError {
     RegistrationError::Api { object: object.into(), source: Box::new(source) }
 }
 
-fn rights() -> Vec<Value> {
-    // A test reads it too.
+fn rbac_objects() -> Vec<Value> {
+    // A unit test checks that the manifests parse.
     serde_saphyr::from_multiple(RIGHTS).unwrap_or_default()
 }
 
-/// Whether `found` says all that `wanted` says. It may say more, as an API server adds much.
-fn says(found: &Value, wanted: &Value) -> bool {
-    match (found, wanted) {
-        (Value::Object(found), Value::Object(wanted)) => {
-            wanted.iter().all(|(key, wanted)| found.get(key).is_some_and(|found| says(found, wanted)))
-        }
-        (Value::Array(found), Value::Array(wanted)) => {
-            found.len() == wanted.len() && found.iter().zip(wanted).all(|(found, wanted)| says(found, wanted))
-        }
-        _ => found == wanted,
-    }
+fn kind_and_name(object: &Value) -> String {
+    [&object["kind"], &object["metadata"]["name"]].map(|part| part.as_str().unwrap_or_default()).join(" ")
 }
 
 #[cfg(test)]
@@ -165,17 +188,6 @@ mod tests {
 
     #[test]
     fn rights_can_be_read() {
-        assert_eq!(rights().len(), RIGHTS.matches("\nkind: ").count());
-    }
-
-    #[test]
-    fn more_may_be_said_but_not_less() {
-        let found = json!({"a": [{"b": 1, "c": 2}], "d": 3});
-        for wanted in [json!({}), json!({"d": 3}), json!({"a": [{"b": 1}]})] {
-            assert!(says(&found, &wanted), "{wanted}");
-        }
-        for wanted in [json!({"e": 3}), json!({"d": 4}), json!({"a": []}), json!({"a": [{"b": 2}]})] {
-            assert!(!says(&found, &wanted), "{wanted}");
-        }
+        assert_eq!(rbac_objects().len(), RIGHTS.matches("\nkind: ").count());
     }
 }

@@ -1,6 +1,6 @@
-# What the control plane's own programs may do. The controller manager, the scheduler and kubelets have their rights from Kubernetes itself.
+# RBAC for control plane components. The controller manager, the scheduler and kubelets use built-in roles.
 
-# The API server, as whom it speaks with kubelets: logs, exec, port-forward.
+# API server access to kubelets: logs, exec, port-forward.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
@@ -9,7 +9,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "system:
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: User, name: kube-apiserver-kubelet-client}
 ---
-# Whoever reads the metrics of a controller's programs.
+# Monitoring agents that scrape the components' metrics.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -29,7 +29,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: "thunder
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: "thunder:controller-monitoring"}
 ---
-# aws-iam-authenticator: who is who stands in a ConfigMap and in objects of its own.
+# aws-iam-authenticator: reads identity mappings from the aws-auth ConfigMap and its custom resources.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -73,7 +73,7 @@ roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: aws-iam-authent
 subjects:
 - {apiGroup: rbac.authorization.k8s.io, kind: Group, name: aws-iam-authenticator}
 ---
-# cloud-lifecycle-controller: removes the Nodes of machines that are gone.
+# cloud-lifecycle-controller: deletes the Nodes of terminated instances.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -100,7 +100,7 @@ metadata:
   name: cloud-lifecycle-controller
   namespace: kube-system
 rules:
-# It elects a leader by a Lease and a ConfigMap of the same name, as controller-runtime did until 0.12.
+# Leader election uses a Lease and a ConfigMap of the same name, as controller-runtime did until 0.12.
 - apiGroups: ["", coordination.k8s.io]
   resources: [configmaps, leases]
   verbs: [create]

@@ -1,174 +1,175 @@
-//! Whose turn it is to restart programs: never two controllers at once by our own hand, and none that the cluster cannot spare.
+//! Coordinates rolling restarts: one controller at a time, and only while the others are healthy.
 //!
-//! The turn is a Lease in the cluster. It is given back when everything runs again, so a change that one controller does not survive goes no further:
-//! nobody follows while an API server of another controller is not ready, or its etcd is gone.
+//! The lock is a Kubernetes Lease, released once all components are ready again. A change that breaks one controller
+//! therefore stops there. `plan` makes the safety decision; this module gathers its inputs and manages the Lease.
 
+mod plan;
+
+use crate::code::Code;
 use crate::controller::Controller;
 use crate::probe;
-use crate::registration::{Registrar, RegistrationError, refused};
+use crate::progress::Progress;
+use crate::registration::{Registrar, RegistrationError, api_error};
 use crate::service::Service;
 use camino::Utf8Path;
 use e2d_pki::cluster::Program;
+use e2d_support::error::chain;
 use e2d_terminal::output;
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k8s_openapi::api::coordination::v1::{Lease, LeaseSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::MicroTime;
 use kube::api::{Api, ObjectMeta, PostParams};
+use plan::{Blocker, Decision, LeaseState, Observed, Request};
 use serde_json::Value;
-use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
-/// The Lease, in the namespace `kube-system`.
+/// The Lease's name in `kube-system`.
 const LEASE: &str = "control-plane-boot";
-/// For how long a controller that did not come back keeps the others from the same.
+/// How long a controller that never recovers keeps the Lease.
 const LEASE_SECONDS: i32 = 3600;
-/// How long a controller waits for its turn.
-const PATIENCE: Duration = Duration::from_mins(15);
-/// For how long this machine's API server must not have been ready, without a break, until it counts as that which has to be mended; and for how long etcd must
-/// not have served here, until nothing is taken away with it.
-const BROKEN: Duration = Duration::from_mins(1);
-const TICK: Duration = Duration::from_secs(1);
+const ACQUIRE_TIMEOUT: Duration = Duration::from_mins(15);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// It was not this controller's turn for a quarter of an hour. Nothing was restarted.
+/// A restart did not become safe within 15 minutes. The component was not restarted.
 #[derive(Debug, thiserror::Error)]
-#[error("it is not the time to restart {program}: {obstacle}")]
+#[error("timed out after {ACQUIRE_TIMEOUT:?} waiting to restart {component}: {blocker}")]
 pub struct NotYet {
-    program: &'static str,
-    obstacle: String,
+    component: &'static str,
+    blocker: Blocker,
 }
 
-/// The turn of one controller.
-pub(crate) struct Turn<'a> {
+impl NotYet {
+    /// Returns the reason code of the condition that last blocked the restart.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        self.blocker.code()
+    }
+}
+
+/// One controller's permission to restart its components.
+pub(crate) struct RestartLock<'a> {
     controller: &'a Controller,
     root: &'a Utf8Path,
-    /// What vouches for API servers.
-    authority: &'a Utf8Path,
-    is_taken: bool,
-    /// Since when the Lease is out of reach with this machine's API server.
-    lost: Option<Instant>,
-    /// When etcd served here last.
-    served: Instant,
+    /// The CA that verifies API servers.
+    ca: &'a Utf8Path,
+    is_acquired: bool,
+    /// Start of the current outage of the local API server, as [`plan::is_api_outage`] defines it.
+    api_down_since: Option<Instant>,
+    etcd_last_ready: Instant,
 }
 
-impl<'a> Turn<'a> {
-    pub(crate) fn of(controller: &'a Controller, root: &'a Utf8Path, authority: &'a Utf8Path) -> Self {
-        Self { controller, root, authority, is_taken: false, lost: None, served: Instant::now() }
+impl<'a> RestartLock<'a> {
+    pub(crate) fn new(controller: &'a Controller, root: &'a Utf8Path, ca: &'a Utf8Path) -> Self {
+        Self { controller, root, ca, is_acquired: false, api_down_since: None, etcd_last_ready: Instant::now() }
     }
 
-    /// Waits until a program may be restarted here.
-    pub(crate) async fn take(&mut self, service: &Service) -> Result<(), NotYet> {
-        let begun = Instant::now();
-        let mut told = String::new();
-        while !self.is_taken {
-            let Err(obstacle) = self.look(service.program == Program::E2d).await else {
-                self.is_taken = true;
-                break;
-            };
-            if begun.elapsed() > PATIENCE {
-                return Err(NotYet { program: service.name, obstacle });
-            }
-            if told != obstacle {
-                output::note(&format!("{} is not restarted yet: {obstacle}", service.name));
-                told = obstacle;
-            }
-            tokio::time::sleep(TICK).await;
-        }
-        Ok(())
-    }
-
-    /// Lets others have theirs. Who never took it may have done so before it was interrupted.
-    pub(crate) async fn give_back(self) {
-        if let Err(error) = self.lease(false).await {
-            output::note(&format!("others may have to wait for an hour: {}", chain(&error)));
-        }
-    }
-
-    /// Fails with what this controller has to wait for. `with_etcd`: that would be away for a time.
-    async fn look(&mut self, with_etcd: bool) -> Result<(), String> {
-        if probe::is_ready(&self.controller.e2d().ready, self.authority).await {
-            self.served = Instant::now();
-        }
-        match self.lease(true).await {
-            Ok(None) => {
-                self.lost = None;
-                let outcome = self.is_spared(with_etcd).await;
-                if outcome.is_err() {
-                    // Whom this one waits for may need it. If it is not given back now, it is the next time.
-                    let _ = self.lease(false).await;
+    /// Waits until it is safe to restart `service`. Once acquired, the lock also covers the later components.
+    pub(crate) async fn acquire(&mut self, service: &Service) -> Result<(), NotYet> {
+        let request = Request {
+            address: self.controller.machine.address,
+            controllers: self.controller.controllers.clone(),
+            api_port: self.controller.cluster.api_port,
+            stops_etcd: service.program == Program::E2d,
+        };
+        let mut progress = Progress::start();
+        while !self.is_acquired {
+            match self.try_acquire(&request).await {
+                Ok(()) => self.is_acquired = true,
+                Err(blocker) if progress.elapsed() > ACQUIRE_TIMEOUT => {
+                    return Err(NotYet { component: service.name, blocker });
                 }
-                outcome
-            }
-            Ok(Some(holder)) => {
-                self.lost = None;
-                Err(format!("{holder} restarts its programs"))
-            }
-            // It is well and gives no Lease, as when etcd's quota is used up: all others may hear the same.
-            Err(error)
-                if self.controller.controllers.len() > 1
-                    && probe::answers(&self.controller.own_api(), "/readyz", self.authority).await =>
-            {
-                self.lost = None;
-                Err(chain(&error))
-            }
-            Err(error) if self.lost.get_or_insert_with(Instant::now).elapsed() < BROKEN => Err(chain(&error)),
-            Err(_) => self.is_next(with_etcd).await,
-        }
-    }
-
-    /// With the Lease: all others must be ready.
-    async fn is_spared(&self, with_etcd: bool) -> Result<(), String> {
-        let port = self.controller.cluster.api_port;
-        let others = others(&self.status().await?, with_etcd)?;
-        self.are_ready(others.into_iter().map(|host| format!("{host}:{port}"))).await
-    }
-
-    /// Without it: those with lower addresses come first, and must be ready.
-    async fn is_next(&self, with_etcd: bool) -> Result<(), String> {
-        let Controller { controllers, machine, cluster, .. } = self.controller;
-        let before = controllers.range(..machine.address);
-        self.are_ready(before.map(|address| SocketAddr::new(*address, cluster.api_port).to_string())).await?;
-        if with_etcd && self.served.elapsed() < BROKEN {
-            others(&self.status().await?, with_etcd)?;
-        }
-        Ok(())
-    }
-
-    async fn are_ready(&self, api_servers: impl Iterator<Item = String>) -> Result<(), String> {
-        for server in api_servers {
-            if !probe::answers(&format!("https://{server}"), "/readyz", self.authority).await {
-                return Err(format!("the API server at {server} is not ready"));
+                Err(blocker) => {
+                    progress.report(blocker.code(), &format!("waiting to restart {}: {blocker}", service.name));
+                    tokio::time::sleep(POLL_INTERVAL).await;
+                }
             }
         }
         Ok(())
     }
 
-    /// Takes or renews the Lease, or gives it back. Returns who else has it.
-    async fn lease(&self, take: bool) -> Result<Option<String>, RegistrationError> {
+    /// Releases the Lease, including one left behind by an interrupted boot of this controller.
+    pub(crate) async fn release(self) {
+        if let Err(error) = self.set_holder(None).await {
+            output::note(&format!(
+                "{}: restarts on other controllers may be blocked for up to 1h; rerun `control-plane boot`: {}",
+                Code::RestartLeaseNotReleased,
+                chain(&error)
+            ));
+        }
+    }
+
+    /// Makes one attempt, with fresh observations.
+    async fn try_acquire(&mut self, request: &Request) -> Result<(), Blocker> {
+        let mut observed = self.claim_lease(request).await;
+        loop {
+            match plan::decide(request, &observed) {
+                Decision::Restart => return Ok(()),
+                Decision::ReadEtcdStatus => observed.etcd_status = Some(self.etcd_status().await),
+                Decision::ProbeApiServer(server) => {
+                    let is_ready = probe::answers(&format!("https://{server}"), "/readyz", self.ca).await;
+                    observed.api_servers.insert(server, is_ready);
+                }
+                Decision::Wait(blocker) => {
+                    if observed.lease == LeaseState::Acquired {
+                        // The unhealthy controller may need the Lease to recover. The next attempt retries a failure.
+                        let _ = self.set_holder(None).await;
+                    }
+                    return Err(blocker);
+                }
+            }
+        }
+    }
+
+    /// Tries to take the Lease, and observes the local etcd and API server.
+    async fn claim_lease(&mut self, request: &Request) -> Observed {
+        if probe::is_ready(&self.controller.e2d().ready, self.ca).await {
+            self.etcd_last_ready = Instant::now();
+        }
+        let lease = match self.set_holder(Some(&self.controller.machine.node)).await {
+            Ok(None) => LeaseState::Acquired,
+            Ok(Some(holder)) => LeaseState::HeldBy(holder),
+            Err(error) => LeaseState::Failed {
+                error: chain(&error),
+                is_api_ready: probe::answers(&self.controller.own_api(), "/readyz", self.ca).await,
+            },
+        };
+        self.api_down_since =
+            plan::is_api_outage(request, &lease).then(|| self.api_down_since.unwrap_or_else(Instant::now));
+        Observed {
+            lease,
+            api_down_for: self.api_down_since.map_or(Duration::ZERO, |since| since.elapsed()),
+            etcd_down_for: self.etcd_last_ready.elapsed(),
+            etcd_status: None,
+            api_servers: [].into(),
+        }
+    }
+
+    /// Sets or clears the Lease's holder. If another controller holds it, returns that one and changes nothing.
+    async fn set_holder(&self, holder: Option<&str>) -> Result<Option<String>, RegistrationError> {
         let now = Timestamp::now();
         let client = Registrar::new(self.controller, self.root, now).await?.client();
         let leases: Api<Lease> = Api::namespaced(client, "kube-system");
-        let failed = |source| refused(&format!("Lease {LEASE}"), source);
+        let failed = |source| api_error(&format!("Lease {LEASE}"), source);
         let found = leases.get_opt(LEASE).await.map_err(failed)?;
-        let own = &self.controller.machine.node;
-        match found.as_ref().and_then(|lease| holder_at(lease, now)) {
-            Some(other) if other != *own => return Ok(Some(other)),
-            None if !take => return Ok(None),
+        match found.as_ref().and_then(|lease| plan::holder_at(lease, now)) {
+            Some(other) if other != self.controller.machine.node => return Ok(Some(other)),
+            None if holder.is_none() => return Ok(None),
             _ => {}
         }
         let spec = LeaseSpec {
-            holder_identity: take.then(|| own.clone()),
+            holder_identity: holder.map(Into::into),
             lease_duration_seconds: Some(LEASE_SECONDS),
             renew_time: Some(MicroTime(now)),
             ..LeaseSpec::default()
         };
-        // Of two that do this at once, the API server takes the first.
-        let how = PostParams::default();
+        // Both requests are conditional, so only one of several concurrent writers succeeds.
+        let params = PostParams::default();
         let written = if let Some(lease) = found {
-            leases.replace(LEASE, &how, &Lease { spec: Some(spec), ..lease }).await
+            leases.replace(LEASE, &params, &Lease { spec: Some(spec), ..lease }).await
         } else {
             let metadata = ObjectMeta { name: Some(LEASE.into()), ..ObjectMeta::default() };
-            leases.create(&how, &Lease { metadata, spec: Some(spec) }).await
+            leases.create(&params, &Lease { metadata, spec: Some(spec) }).await
         };
         match written {
             Ok(_) => Ok(None),
@@ -179,91 +180,10 @@ impl<'a> Turn<'a> {
         }
     }
 
-    async fn status(&self) -> Result<Value, String> {
-        let failed = |error: &dyn std::error::Error| format!("`e2d status` cannot be read: {error}");
-        let folder = self.controller.root.join("var/lib/etcd/data");
-        let said = Command::new("e2d").args(["status", "--output", "json", "--data-dir", folder.as_str()]).output();
-        serde_json::from_slice(&said.await.map_err(|error| failed(&error))?.stdout).map_err(|error| failed(&error))
-    }
-}
-
-/// Who has a Lease, unless it has ended.
-fn holder_at(lease: &Lease, now: Timestamp) -> Option<String> {
-    let spec = lease.spec.as_ref()?;
-    let ends = spec.renew_time.as_ref()?.0 + SignedDuration::from_secs(spec.lease_duration_seconds?.into());
-    spec.holder_identity.clone().filter(|holder| !holder.is_empty() && now < ends)
-}
-
-/// The hosts of all other members, by what e2d says of its cluster. Fails if one is away, or if the cluster cannot spare this one `with_etcd`.
-fn others(status: &Value, with_etcd: bool) -> Result<Vec<String>, String> {
-    let list = |name: &str| status[name].as_array().cloned().unwrap_or_default();
-    let (members, peers) = (list("members"), list("peers"));
-    if status["down"] == true || members.is_empty() {
-        return Err("e2d does not say who else is there".into());
-    }
-    let others: Vec<&Value> = members.iter().filter(|member| member["client_url"] != status["client_url"]).collect();
-    if with_etcd && others.len() == 1 {
-        // One of three was removed, most likely.
-        return Err("etcd has two members, and stands still without either".into());
-    }
-    let host = |member: &Value| {
-        let is_open = |peer: &Value| {
-            peer["client_url"] == member["client_url"] && peer["alive"] == true && peer["etcd"] == "open"
-        };
-        let uri = member["client_url"].as_str().filter(|_| peers.iter().any(is_open))?.parse::<http::Uri>().ok()?;
-        uri.host().map(Into::into)
-    };
-    others
-        .into_iter()
-        .map(|member| host(member).ok_or_else(|| format!("the etcd at {} is away", member["peer_url"])))
-        .collect()
-}
-
-fn chain(error: &dyn std::error::Error) -> String {
-    std::iter::successors(Some(error), |error| error.source()).map(ToString::to_string).collect::<Vec<_>>().join(": ")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use serde_json::json;
-
-    #[test]
-    fn a_cluster_spares_one_where_all_others_serve() {
-        let url = |host: &str| format!("https://{host}:2379");
-        let member = |host: &str| json!({"client_url": url(host), "peer_url": host});
-        let peer = |host: &str, alive: bool, etcd: &str| json!({"client_url": url(host), "alive": alive, "etcd": etcd});
-        let status = |members: &[&str], peers: &[Value]| {
-            let members: Vec<Value> = members.iter().map(|host| member(host)).collect();
-            others(&json!({"client_url": url("a"), "members": members, "peers": peers}), true)
-        };
-        let well = peer("b", true, "open");
-        assert_eq!(status(&["a"], &[]).unwrap(), Vec::<String>::new());
-        assert_eq!(status(&["a", "b", "c"], &[peer("c", true, "open"), well.clone()]).unwrap(), ["b", "c"]);
-        for other in [peer("c", false, "open"), peer("c", true, "gated"), peer("d", true, "open")] {
-            let refused = status(&["a", "b", "c"], &[well.clone(), other.clone()]);
-            assert!(refused.as_ref().is_err_and(|refused| refused.contains("\"c\"")), "{other}: {refused:?}");
-        }
-        // The third was removed since it was dead.
-        assert!(status(&["a", "b"], std::slice::from_ref(&well)).unwrap_err().contains("two members"));
-        assert!(status(&[], &[well]).is_err());
-    }
-
-    #[test]
-    fn a_lease_ends() {
-        let since = Timestamp::now();
-        let after = |seconds| since + SignedDuration::from_secs(seconds);
-        let lease = |holder: Option<&str>| Lease {
-            spec: Some(LeaseSpec {
-                holder_identity: holder.map(Into::into),
-                lease_duration_seconds: Some(10),
-                renew_time: Some(MicroTime(since)),
-                ..LeaseSpec::default()
-            }),
-            ..Lease::default()
-        };
-        assert_eq!(holder_at(&lease(Some("n1")), after(9)).as_deref(), Some("n1"));
-        assert_eq!(holder_at(&lease(Some("n1")), after(10)), None);
-        assert_eq!(holder_at(&lease(None), after(1)), None);
+    async fn etcd_status(&self) -> Result<Value, String> {
+        let data = self.controller.root.join("var/lib/etcd/data");
+        let output = Command::new("e2d").args(["status", "--output", "json", "--data-dir", data.as_str()]).output();
+        let output = output.await.map_err(|error| error.to_string())?;
+        serde_json::from_slice(&output.stdout).map_err(|error| error.to_string())
     }
 }

@@ -1,134 +1,153 @@
-//! A controller's programs under systemd: each is enabled, runs with what is said of it today, and is ready before the next one starts.
+//! Observes and controls systemd units. [`crate::boot`] decides what to do with them.
 //!
-//! What a program was started with is read off its process, so nobody has to remember what was changed since.
+//! A component's effective configuration is read from its running process, so boot needs no record of earlier changes.
 
+use crate::code::Code;
 use crate::probe;
-use crate::restart::{NotYet, Turn};
+use crate::progress::Progress;
+use crate::restart::NotYet;
 use crate::service::Service;
 use camino::Utf8Path;
-use e2d_pki::cluster::Program;
 use rustix::time::{ClockId, clock_gettime};
 use std::io;
-use std::time::{Duration, Instant, SystemTime};
+use std::time::{Duration, Instant};
 use tokio::process::Command;
 
-/// How long a program may take to be ready: e2d and the API server wait for the other controllers.
-const READY_WITHIN: Duration = Duration::from_mins(15);
-/// How often a program must have ended before nobody waits for it any more.
-const HOPELESS: u32 = 5;
-const TICK: Duration = Duration::from_millis(500);
-/// How long systemd may take to make a program's sandbox, until it counts as one that does not run.
-const MADE_WITHIN: Duration = Duration::from_mins(1);
-/// What the kernel puts after the name of a program that is no longer on the disk.
-const REPLACED: &str = " (deleted)";
+/// How long a component may take to become ready. e2d and the API server wait for the other controllers.
+const READY_TIMEOUT: Duration = Duration::from_mins(15);
+/// The number of restarts that counts as a crash loop.
+const CRASH_LOOP_RESTARTS: u32 = 5;
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long systemd may take to set up a sandbox before the component counts as not running.
+const EXEC_TIMEOUT: Duration = Duration::from_mins(1);
+/// The kernel's suffix on `/proc/PID/exe` once the binary has been unlinked.
+const DELETED: &str = " (deleted)";
 
-/// Why a program is not ready. Its unit stays as it is, and systemd goes on with it.
+/// Why a component did not become ready. The unit is left as it is, under systemd's restart policy.
 #[derive(Debug, thiserror::Error)]
 pub enum UnitError {
-    /// There is no such unit.
-    #[error("systemd has no unit {0}")]
+    /// The unit is not loaded.
+    #[error("systemd unit {0} is not installed or cannot be loaded; see `systemctl status {0}`")]
     Unknown(&'static str),
-    /// systemd did not do what it was told.
+    /// systemctl reported an error.
     #[error("`systemctl {verb} {name}` failed: {said}")]
     Refused {
-        /// What it was told.
+        /// The systemctl command.
         verb: &'static str,
         /// The unit.
         name: &'static str,
-        /// What it said.
+        /// The command's standard error.
         said: String,
     },
-    /// There is no systemctl.
-    #[error("systemctl cannot be called")]
+    /// systemctl or journalctl could not be run.
+    #[error("cannot run systemctl or journalctl")]
     NoSystemctl(#[from] io::Error),
-    /// It ends whenever it is started.
-    #[error("{name} ends again and again; it said last: {said}")]
+    /// The component has failed or keeps exiting.
+    #[error("{name} has failed or is crash-looping (see `journalctl --unit {name}`); last log line: {said}")]
     Hopeless {
         /// The unit.
         name: &'static str,
         /// The last line of its journal.
         said: String,
     },
-    /// Its unit does not pass on what boot has written for it.
+    /// The unit does not pass the generated arguments to the component.
     #[error(
-        "{0} runs without what /etc/kubernetes/{0}.env says: its unit has to have $ARGUMENTS in ExecStart (`systemctl cat {0}`)"
+        "{0} is running without the arguments in /etc/kubernetes/{0}.env; add $ARGUMENTS to its ExecStart (see `systemctl cat {0}`)"
     )]
     Deaf(&'static str),
-    /// It is another controller's turn.
+    /// A restart did not become safe in time.
     #[error(transparent)]
     NotYet(#[from] NotYet),
-    /// It runs, and does not say that it is ready.
-    #[error("{0} is not ready after {READY_WITHIN:?}")]
+    /// The readiness check did not pass in time.
+    #[error("{0} is not ready after {READY_TIMEOUT:?}; see `journalctl --unit {0}`")]
     Late(&'static str),
 }
 
-/// What systemd says of a unit.
-#[derive(Debug)]
-struct Seen {
-    is_known: bool,
-    is_enabled: bool,
-    /// `active`, `failed` and the like.
-    state: String,
-    is_about_to_change: bool,
-    /// 0: it does not run.
-    pid: u32,
-    /// What it was started with.
-    variables: Vec<String>,
-    arguments: Vec<String>,
-    /// Since its process was started.
-    age: Duration,
-    restarts: u32,
-    /// How its unit starts it.
-    command: String,
+impl UnitError {
+    /// Returns the reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::Unknown(_) => Code::UnitNotFound,
+            Self::Refused { .. } | Self::NoSystemctl(_) => Code::SystemctlFailed,
+            Self::Hopeless { .. } => Code::ComponentCrashLooping,
+            Self::Deaf(_) => Code::UnitArgumentsIgnored,
+            Self::NotYet(error) => error.code(),
+            Self::Late(_) => Code::ComponentNotReady,
+        }
+    }
 }
 
-impl Seen {
-    /// Whether its process was started with the file of arguments of a service.
-    fn runs(&self, service: &Service) -> bool {
-        self.pid != 0 && service.told().iter().all(|(name, value)| self.variables.contains(&format!("{name}={value}")))
+/// The observed state of a unit.
+pub(crate) struct UnitState {
+    pub(crate) is_loaded: bool,
+    pub(crate) is_enabled: bool,
+    /// `active`, `failed` and so on.
+    pub(crate) active_state: String,
+    pub(crate) has_pending_job: bool,
+    pub(crate) restarts: u32,
+    pub(crate) exec_start: String,
+    pub(crate) process: Option<Process>,
+}
+
+/// A unit's main process. Not `Debug`, because its environment may hold credentials.
+pub(crate) struct Process {
+    pub(crate) pid: u32,
+    /// `NAME=value` entries.
+    pub(crate) environment: Vec<String>,
+    pub(crate) arguments: Vec<String>,
+    pub(crate) age: Duration,
+    /// Whether its binary or a child's has been replaced on disk, as by a package upgrade.
+    pub(crate) is_binary_replaced: bool,
+}
+
+impl UnitState {
+    /// Whether `ExecStart` uses the generated arguments.
+    pub(crate) fn passes_arguments(&self) -> bool {
+        ["$ARGUMENTS", "${ARGUMENTS}"].iter().any(|name| self.exec_start.contains(name))
+    }
+}
+
+impl Process {
+    /// Whether it was started with the service's current environment file.
+    pub(crate) fn has_environment(&self, service: &Service) -> bool {
+        service.told().iter().all(|(name, value)| self.environment.contains(&format!("{name}={value}")))
     }
 
-    /// Whether it heeds that file. A unit may give it more arguments.
-    fn heeds(&self, service: &Service) -> bool {
+    /// Whether it has all of the service's arguments. A drop-in may add more.
+    pub(crate) fn has_arguments(&self, service: &Service) -> bool {
         service.arguments.iter().all(|argument| self.arguments.contains(argument))
     }
 
-    /// Whether its unit passes on what that file says.
-    fn passes_arguments(&self) -> bool {
-        ["$ARGUMENTS", "${ARGUMENTS}"].iter().any(|name| self.command.contains(name))
+    /// Reads a process from `/proc`. Returns `None` while it is still systemd, setting up the sandbox.
+    fn read(pid: u32, age: Duration) -> io::Result<Option<Self>> {
+        let entries = |file: &str| -> io::Result<Vec<String>> {
+            let bytes = std::fs::read(format!("/proc/{pid}/{file}"))?;
+            Ok(String::from_utf8_lossy(&bytes).split_terminator('\0').map(str::to_owned).collect())
+        };
+        let binary = std::fs::read_link(format!("/proc/{pid}/exe"))?;
+        let binary = binary.file_name().unwrap_or_default().to_string_lossy();
+        let is_systemd = ["systemd", "systemd-executor"].contains(&binary.trim_end_matches(DELETED));
+        let (environment, arguments) = (entries("environ")?, entries("cmdline")?);
+        // Both are briefly empty after exec.
+        if is_systemd || environment.is_empty() || arguments.is_empty() {
+            return Ok(None);
+        }
+        let is_binary_replaced = std::iter::once(pid).chain(children(pid).unwrap_or_default()).any(is_binary_deleted);
+        Ok(Some(Self { pid, environment, arguments, age, is_binary_replaced }))
     }
-
-    /// Whether it is still run by the programs of the disk.
-    fn is_current(&self) -> bool {
-        !std::iter::once(self.pid).chain(children(self.pid).unwrap_or_default()).any(is_replaced)
-    }
 }
 
-/// The variables and the arguments that a process was started with. `None`: it is still systemd, which makes the program's sandbox.
-fn started_with(pid: u32) -> io::Result<Option<[Vec<String>; 2]>> {
-    let texts = |file: &str| -> io::Result<Vec<String>> {
-        let bytes = std::fs::read(format!("/proc/{pid}/{file}"))?;
-        Ok(String::from_utf8_lossy(&bytes).split_terminator('\0').map(str::to_owned).collect())
-    };
-    let program = std::fs::read_link(format!("/proc/{pid}/exe"))?;
-    let program = program.file_name().unwrap_or_default().to_string_lossy();
-    let is_systemd = ["systemd", "systemd-executor"].contains(&program.trim_end_matches(REPLACED));
-    let given = [texts("environ")?, texts("cmdline")?];
-    // They are empty for a moment after the program has taken over.
-    Ok(if is_systemd || given.iter().any(Vec::is_empty) { None } else { Some(given) })
+fn is_binary_deleted(pid: u32) -> bool {
+    let binary = std::fs::read_link(format!("/proc/{pid}/exe")).unwrap_or_default();
+    binary.as_os_str().as_encoded_bytes().ends_with(DELETED.as_bytes())
 }
 
-/// Whether another file has taken the place of a process's program, as packages do it: so the kernel marks it then.
-fn is_replaced(pid: u32) -> bool {
-    let program = std::fs::read_link(format!("/proc/{pid}/exe")).unwrap_or_default();
-    program.as_os_str().as_encoded_bytes().ends_with(REPLACED.as_bytes())
-}
-
-/// The children of a process, of all its threads, as e2d has etcd.
+/// Lists the children of all threads of a process.
 ///
 /// # Errors
 ///
-/// The process, or one of its threads, has ended meanwhile.
+/// The process or one of its threads has exited.
 pub fn children(pid: u32) -> io::Result<Vec<u32>> {
     let mut found = Vec::new();
     for thread in fs_err::read_dir(format!("/proc/{pid}/task"))? {
@@ -138,114 +157,37 @@ pub fn children(pid: u32) -> io::Result<Vec<u32>> {
     Ok(found)
 }
 
-/// Enables and starts a program and waits until it is ready, or, without a turn, only tells. Returns what was not so. `authority` vouches for
-/// where it tells whether it is ready.
-pub(crate) async fn bring_up(
-    service: &Service,
-    authority: &Utf8Path,
-    turn: Option<&mut Turn<'_>>,
-) -> Result<Option<String>, UnitError> {
-    let name = service.name;
-    let seen = see(name).await?;
-    let (runs, heeds) = (seen.pid != 0, seen.heeds(service));
-    if seen.runs(service) && !heeds && !seen.passes_arguments() {
-        // Nor would it after another start.
-        return Err(UnitError::Deaf(name));
-    }
-    let is_as_told = seen.runs(service) && heeds && seen.is_current();
-    let difference = match () {
-        () if !seen.is_known => return Err(UnitError::Unknown(name)),
-        () if !seen.is_enabled => "is not enabled",
-        () if !runs => "does not run",
-        () if !is_as_told => "was started with something else, or from a program that was replaced",
-        () if !probe::is_ready(&service.ready, authority).await => "is not ready",
-        () => return Ok(None),
-    };
-    if let Some(turn) = turn {
-        if !seen.is_enabled {
-            tell("enable", name).await?;
-        }
-        // Nobody but its own Node needs a kubelet.
-        if runs && !is_as_told && service.program != Program::Kubelet {
-            turn.take(service).await?;
-        }
-        if !is_as_told {
-            tell(if runs { "restart" } else { "start" }, name).await?;
-        }
-        let former = if is_as_told { None } else { Some(seen.pid) };
-        wait_until_ready(service, authority, former, seen.restarts).await?;
-    }
-    Ok(Some(format!("{name} {difference}")))
-}
-
-/// Waits for another process than `former`, which may still answer.
-async fn wait_until_ready(
-    service: &Service,
-    authority: &Utf8Path,
-    former: Option<u32>,
-    restarts: u32,
-) -> Result<(), UnitError> {
-    let begun = Instant::now();
+/// Reads a unit's state. If systemd is still setting up the main process, waits for it to exec.
+pub(crate) async fn observe(name: &str) -> Result<UnitState, UnitError> {
+    let started = Instant::now();
     loop {
-        let seen = see(service.name).await?;
-        if Some(seen.pid) != former && seen.runs(service) && probe::is_ready(&service.ready, authority).await {
-            return if seen.heeds(service) { Ok(()) } else { Err(UnitError::Deaf(service.name)) };
+        let mut show = Command::new("systemctl");
+        show.args(["show", "--property=LoadState,UnitFileState,Job,ActiveState,MainPID,NRestarts,ExecStart"]);
+        show.args(["--property=ExecMainStartTimestampMonotonic", name]);
+        let output = String::from_utf8_lossy(&show.output().await?.stdout).into_owned();
+        let property =
+            |key: &str| output.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('=')).unwrap_or("");
+        let number = |key: &str| property(key).parse::<u32>().unwrap_or(0);
+        let forked = Duration::from_micros(property("ExecMainStartTimestampMonotonic").parse().unwrap_or(0));
+        let now = Duration::try_from(clock_gettime(ClockId::Monotonic)).unwrap_or_default();
+        let process = Process::read(number("MainPID"), now.saturating_sub(forked));
+        if !matches!(process, Ok(None)) || started.elapsed() > EXEC_TIMEOUT {
+            return Ok(UnitState {
+                is_loaded: property("LoadState") == "loaded",
+                is_enabled: property("UnitFileState") == "enabled",
+                active_state: property("ActiveState").to_owned(),
+                has_pending_job: number("Job") != 0,
+                restarts: number("NRestarts"),
+                exec_start: property("ExecStart").to_owned(),
+                process: process.ok().flatten(),
+            });
         }
-        let has_failed = seen.state == "failed" && !seen.is_about_to_change;
-        if has_failed || seen.restarts >= restarts + HOPELESS {
-            return Err(UnitError::Hopeless { name: service.name, said: last_line(service.name).await? });
-        }
-        if begun.elapsed() > READY_WITHIN {
-            return Err(UnitError::Late(service.name));
-        }
-        tokio::time::sleep(TICK).await;
+        tokio::time::sleep(POLL_INTERVAL / 10).await;
     }
 }
 
-async fn see(name: &str) -> io::Result<Seen> {
-    let begun = Instant::now();
-    loop {
-        let (seen, is_being_made) = look(name).await?;
-        if !is_being_made || begun.elapsed() > MADE_WITHIN {
-            return Ok(seen);
-        }
-        tokio::time::sleep(TICK / 10).await;
-    }
-}
-
-/// Also tells whether its process is still systemd.
-async fn look(name: &str) -> io::Result<(Seen, bool)> {
-    let mut show = Command::new("systemctl");
-    show.args(["show", "--property=LoadState,UnitFileState,Job,ActiveState,MainPID,NRestarts,ExecStart"]);
-    show.args(["--property=ExecMainStartTimestampMonotonic", name]);
-    let said = String::from_utf8_lossy(&show.output().await?.stdout).into_owned();
-    let property = |name: &str| {
-        let lines = said.lines().filter_map(|line| line.split_once('='));
-        lines.into_iter().find(|(key, _)| *key == name).map_or("", |(_, value)| value)
-    };
-    let number = |name: &str| property(name).parse().unwrap_or(0);
-    let started = property("ExecMainStartTimestampMonotonic").parse().unwrap_or(0);
-    let now = Duration::try_from(clock_gettime(ClockId::Monotonic)).unwrap_or_default();
-    let pid = number("MainPID");
-    let given = started_with(pid);
-    let is_being_made = matches!(given, Ok(None));
-    let (pid, [variables, arguments]) = given.ok().flatten().map_or_else(Default::default, |given| (pid, given));
-    let seen = Seen {
-        is_known: property("LoadState") == "loaded",
-        is_enabled: property("UnitFileState") == "enabled",
-        state: property("ActiveState").to_owned(),
-        is_about_to_change: number("Job") != 0,
-        pid,
-        variables,
-        arguments,
-        age: now.saturating_sub(Duration::from_micros(started)),
-        restarts: number("NRestarts"),
-        command: property("ExecStart").to_owned(),
-    };
-    Ok((seen, is_being_made))
-}
-
-async fn tell(verb: &'static str, name: &'static str) -> Result<(), UnitError> {
+/// Runs a systemctl command on a unit, without waiting for the job to finish.
+pub(crate) async fn systemctl(verb: &'static str, name: &'static str) -> Result<(), UnitError> {
     let output = Command::new("systemctl").args([verb, "--quiet", "--no-block", name]).output().await?;
     if output.status.success() {
         return Ok(());
@@ -253,47 +195,40 @@ async fn tell(verb: &'static str, name: &'static str) -> Result<(), UnitError> {
     Err(UnitError::Refused { verb, name, said: String::from_utf8_lossy(&output.stderr).trim().to_owned() })
 }
 
-/// Has a timer run, or only tells. Returns what was not so.
-pub(crate) async fn set_timer(name: &'static str, apply: bool) -> Result<Option<String>, UnitError> {
-    let seen = see(name).await?;
-    if !seen.is_known {
-        return Err(UnitError::Unknown(name));
+/// Waits until an up-to-date process is ready. `old_pid` may still answer probes, and does not count.
+pub(crate) async fn wait_until_ready(
+    service: &Service,
+    ca: &Utf8Path,
+    old_pid: Option<u32>,
+    restarts: u32,
+) -> Result<(), UnitError> {
+    let name = service.name;
+    let mut progress = Progress::start();
+    loop {
+        progress.report(Code::ComponentNotReady, &format!("waiting for {name} to become ready"));
+        let unit = observe(name).await?;
+        if let Some(process) = &unit.process
+            && Some(process.pid) != old_pid
+            && process.has_environment(service)
+            && probe::is_ready(&service.ready, ca).await
+        {
+            return if process.has_arguments(service) { Ok(()) } else { Err(UnitError::Deaf(name)) };
+        }
+        let has_failed = unit.active_state == "failed" && !unit.has_pending_job;
+        if has_failed || unit.restarts >= restarts + CRASH_LOOP_RESTARTS {
+            return Err(UnitError::Hopeless { name, said: last_log_line(name).await? });
+        }
+        if progress.elapsed() > READY_TIMEOUT {
+            return Err(UnitError::Late(name));
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
-    if seen.is_enabled && seen.state == "active" {
-        return Ok(None);
-    }
-    if apply {
-        tell("enable", name).await?;
-        tell("start", name).await?;
-    }
-    Ok(Some(format!("{name} does not run")))
 }
 
-/// Restarts those units that run since before what they read was written, or only tells, and waits for nothing. Returns what was not so.
-pub(crate) async fn restart_older(
-    names: &[&'static str],
-    written: SystemTime,
-    apply: bool,
-) -> Result<Vec<String>, UnitError> {
-    let mut changes = Vec::new();
-    for name in names {
-        let seen = see(name).await?;
-        // A clock that was set back must not have it restarted at each boot.
-        if seen.pid == 0 || seen.age <= written.elapsed().unwrap_or(Duration::MAX) {
-            continue;
-        }
-        if apply {
-            tell("restart", name).await?;
-        }
-        changes.push(format!("{name} runs since before its files were written"));
-    }
-    Ok(changes)
-}
-
-async fn last_line(name: &str) -> io::Result<String> {
-    // Of its own processes: systemd's remarks say only that it ended.
-    let own = format!("_SYSTEMD_UNIT={name}.service");
-    let journal = Command::new("journalctl").args([&own, "--output=cat", "--lines=1"]).output().await?;
-    let said = String::from_utf8_lossy(&journal.stdout).trim().to_owned();
-    Ok(if said.is_empty() { "nothing".into() } else { said })
+async fn last_log_line(name: &str) -> io::Result<String> {
+    // Unlike `--unit`, this excludes systemd's own messages, which only report the exit.
+    let filter = format!("_SYSTEMD_UNIT={name}.service");
+    let journal = Command::new("journalctl").args([&filter, "--output=cat", "--lines=1"]).output().await?;
+    let line = String::from_utf8_lossy(&journal.stdout).trim().to_owned();
+    Ok(if line.is_empty() { "(none)".into() } else { line })
 }

@@ -1,7 +1,7 @@
-//! The files of a controller: what each should hold, and whether it does.
+//! A controller's files: desired content, owner and mode.
 //!
-//! [`plan`] compares what is there with what should be, and [`apply`] writes one file durably. Paths are relative to a root, which is `/` on a
-//! machine.
+//! [`diff`] compares a file with the disk, and [`apply`] writes it durably. Paths are relative to a root directory,
+//! which is `/` on a real machine.
 
 use crate::controller::FOLDER;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -73,7 +73,7 @@ impl File {
     }
 }
 
-/// In what the file under `root` is not as it should be; `None` if it is.
+/// Compares a file with the disk under `root`. Returns `None` if it is up to date.
 pub fn diff(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<Option<Difference>> {
     let path = root.join(&file.path);
     if !folders(root, file).all(|folder| is_open(&folder)) {
@@ -129,9 +129,9 @@ impl fmt::Debug for File {
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::Missing => "is missing",
-            Self::Text => "holds something else",
-            Self::Access => "belongs to, or can be read by, others than it should",
+            Self::Missing => "missing",
+            Self::Text => "content differs",
+            Self::Access => "owner or permissions differ",
         })
     }
 }

@@ -1,4 +1,4 @@
-//! Who this machine is, as its instance metadata tells: by the second version of that service alone, which asks for a token.
+//! Reads the instance identity and tags from EC2 instance metadata, using `IMDSv2` only.
 
 use crate::http;
 use aws_config::imds::client::{Client, error::ImdsError};
@@ -34,10 +34,10 @@ pub struct Identity {
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
     /// There is no such service here, or it refused.
-    #[error("the instance metadata service does not say who this machine is")]
+    #[error("cannot read the instance identity from EC2 instance metadata")]
     Ask(#[source] Box<ImdsError>),
     /// It said something else.
-    #[error("the instance metadata service says something that is no identity")]
+    #[error("EC2 instance metadata returned an invalid identity document")]
     Document(#[from] serde_json::Error),
 }
 

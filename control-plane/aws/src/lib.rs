@@ -1,6 +1,7 @@
-//! What a controller asks of AWS.
+//! AWS clients for `control-plane`: instance identity and Parameter Store.
 //!
-//! AWS's own crates are slow to compile, so they live here and nowhere below. Credentials, region and addresses are found as AWS's own tools find them.
+//! This is a separate crate because the AWS SDK is slow to compile. Credentials, region and endpoints come from the
+//! SDK's default provider chain.
 
 mod identity;
 mod parameters;

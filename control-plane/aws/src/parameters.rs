@@ -1,4 +1,4 @@
-//! Secrets as parameters of AWS Systems Manager: private ones are encrypted by KMS.
+//! A secret store in AWS Systems Manager Parameter Store. Private values are encrypted with KMS.
 
 use crate::http;
 use aws_config::{BehaviorVersion, SdkConfig};

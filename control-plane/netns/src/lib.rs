@@ -1,17 +1,17 @@
-//! Several machines on one, as far as the network is concerned: for a control plane on a laptop, and for tests.
+//! Simulates several hosts with network namespaces, for the local control plane and for tests.
 //!
 //! ```no_run
 //! use e2d_netns::Network;
 //!
 //! # fn main() -> Result<(), e2d_netns::NetworkError> {
 //! let network = Network::new(3)?;
-//! let mut server = network.node(1).command("etcd"); // on a machine of its own, at 10.77.0.1
-//! network.cut(1, 2)?; // as a broken cable would
+//! let mut server = network.node(1).command("etcd"); // runs in its own namespace, at 10.77.0.1
+//! network.cut(1, 2)?; // drops all packets between the two
 //! # Ok(()) }
 //! ```
 //!
-//! The machine that they stand on notices nothing: none of its interfaces, addresses, routes or rules is made or changed. All of it
-//! takes root, and the programs `ip`, `nsenter` and, for cuts, `nft`.
+//! The host's interfaces, addresses, routes and firewall rules are never changed. Requires root, `ip` and `nsenter`,
+//! and `nft` for partitions.
 
 mod namespace;
 mod network;
@@ -25,13 +25,13 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
     /// Namespaces are made by root alone.
-    #[error("network namespaces take root")]
+    #[error("creating network namespaces requires root")]
     NotRoot,
     /// A network has 1 to 100 machines.
-    #[error("a network has 1 to 100 machines, not {0}")]
+    #[error("network size must be between 1 and 100, got {0}")]
     Size(u8),
     /// A program is missing.
-    #[error("cannot run `{command}`: it comes with iproute2, util-linux or nftables")]
+    #[error("cannot run `{command}`; check that iproute2, util-linux and nftables are installed")]
     Missing {
         /// The command line.
         command: String,

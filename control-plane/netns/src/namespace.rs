@@ -1,8 +1,6 @@
-//! One network namespace: a machine as far as the network is concerned.
+//! One network namespace, with loopback and one interface, isolated from the host's network.
 //!
-//! The processes in it see its loopback and its one interface, and nothing of this machine's own
-//! network. It ends with the value: whatever still runs in it is killed, and it is deleted, also when its
-//! owner panics. What a killed owner left is removed by the next one (see [`sweep`]).
+//! Dropping it kills its processes and deletes it, also on panic. [`sweep`] removes namespaces whose owner was killed.
 
 use crate::NetworkError;
 use rustix::process::{Pid, Signal, kill_process};

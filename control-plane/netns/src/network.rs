@@ -1,11 +1,9 @@
-//! Machines on a wire of their own, and scissors.
+//! An isolated network of namespaces, with partitions on demand.
 //!
-//! Each machine is a [`Namespace`] with the address `10.77.0.N/24`. Their cables (veth pairs) end in a
-//! bridge that stands in a namespace itself, the hub: no interface, address, route or rule of the
-//! machine that they stand on is ever made or changed, not even for a moment. So every network may use
-//! the same addresses, and several can stand side by side.
+//! Each machine is a [`Namespace`] at `10.77.0.N/24`, connected by a veth pair to a bridge in a separate hub namespace.
+//! Nothing is ever created in the host's namespace, so several networks can use the same addresses at once.
 //!
-//! A cut link drops packets silently, as a broken one does: connections stall, they are not refused.
+//! A cut link drops packets silently: connections stall instead of being refused.
 
 use crate::NetworkError;
 use crate::namespace::{Namespace, sweep};
@@ -54,7 +52,9 @@ impl Network {
         sweep();
         let network = NETWORKS.fetch_add(1, Ordering::Relaxed);
         let hub = Namespace::new(&format!("{network}-hub"), address(Self::HUB))?;
-        hub.ip(&["link", "add", "wire", "type", "bridge"])?;
+        // By default a bridge takes the lowest MAC address of its ports. Removing that machine would then cut the
+        // others off from the hub until their ARP entries expire.
+        hub.ip(&["link", "add", "wire", "address", "02:00:00:00:00:01", "type", "bridge"])?;
         hub.ip(&["link", "set", "wire", "up"])?;
         hub.ip(&["addr", "add", &format!("{}/24", hub.address()), "dev", "wire"])?;
         let mut all = Self { machines: Vec::new(), hub, cuts: Mutex::default(), id: network };

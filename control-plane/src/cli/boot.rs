@@ -1,10 +1,11 @@
-//! The verb that makes a machine a controller.
+//! `control-plane boot`: resolves the inputs, runs each step and prints its changes.
 
 use super::config::refused;
 use super::vault::VaultPlace;
-use crate::boot::{Boot, BootError, Step};
+use crate::boot::{Boot, BootError, Change, Step};
 use crate::cluster::{self, Cluster, ClusterFile};
-use crate::controller::{Controller, SharedSecrets};
+use crate::code::Code;
+use crate::controller::Controller;
 use crate::machine::Machine;
 use crate::tree::Owners;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -22,54 +23,58 @@ use std::net::IpAddr;
 
 /// Arguments of `boot`.
 #[derive(Debug, Args)]
-#[command(after_help = "Each step looks first and changes only what is not so: an interrupted boot is run again.\n\n\
+#[command(
+    after_help = "Boot is idempotent: rerun it after an interruption or a configuration change. Restarts of etcd \
+    and the control plane components roll through the controllers one at a time.\n\n\
     Examples:\n  control-plane boot --secrets vault --controllers 10.0.0.1,10.0.0.2,10.0.0.3 --plan\n  \
-    control-plane boot --secrets vault --controllers 10.0.0.1 --file clusters.yaml --machine machine.yaml --root image")]
+    control-plane boot --secrets vault --controllers 10.0.0.1 --file clusters.yaml --machine machine.yaml --root image"
+)]
 pub struct BootArgs {
-    /// The cluster file
+    /// Path to the cluster file
     #[arg(long, value_name = "FILE", default_value = "/etc/kubernetes/clusters.yaml")]
     pub file: Utf8PathBuf,
-    /// Which cluster, where the file has several
+    /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
     pub cluster: Option<String>,
-    /// Who this machine is [default: /etc/kubernetes/machine.yaml, and without that what AWS says]
+    /// File with this machine's node name, address, zone and region [default: /etc/kubernetes/machine.yaml if it
+    /// exists, otherwise EC2 instance metadata]
     #[arg(long, value_name = "FILE")]
     pub machine: Option<Utf8PathBuf>,
-    /// Addresses of all controllers, this one's too
+    /// IP addresses of all controllers, including this one
     #[arg(long, value_name = "ADDRESS,...", value_delimiter = ',', required = true)]
     pub controllers: Vec<IpAddr>,
-    /// Where the cluster's secrets are: a folder, or `ssm:/PATH` for AWS Systems Manager
-    #[arg(long, value_name = "VAULT")]
+    /// Secret store: a directory, or `ssm:/PATH` for AWS Systems Manager Parameter Store
+    #[arg(long, value_name = "STORE")]
     pub secrets: VaultPlace,
-    /// Where backups are kept
+    /// Backup store URL for e2d, such as `s3://BUCKET/PREFIX/`
     #[arg(long, value_name = "URL")]
     pub backups: Option<String>,
-    /// Write everything under this folder, and give nothing away
+    /// Root directory to write under; unless it is /, boot only writes files and does not set their owners
     #[arg(long, value_name = "DIR", default_value = "/")]
     pub root: Utf8PathBuf,
-    /// Begin with this step: those before it are taken as done
+    /// Start at this step and skip the earlier ones
     #[arg(long, value_name = "STEP", value_enum)]
     pub from: Option<Step>,
-    /// Only say what would change
+    /// Print the changes without applying them
     #[arg(long)]
     pub plan: bool,
 }
 
-/// Where it is said who this machine is.
+/// The default machine file.
 const MACHINE: &str = "/etc/kubernetes/machine.yaml";
 
-/// Why nothing was begun.
+/// A failed preflight check. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 enum Refusal {
-    #[error("{path} does not say who this machine is")]
+    #[error("cannot load machine file {path}")]
     Machine { path: Utf8PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
-    #[error("{0} has several clusters, or none")]
+    #[error("{0} defines more than one cluster")]
     Several(Utf8PathBuf),
-    #[error("{file} has no cluster {name:?}")]
+    #[error("{file} has no cluster named {name:?}")]
     Unknown { file: Utf8PathBuf, name: String },
-    #[error("this machine cannot be such a controller: {}", .0.join("; "))]
+    #[error("invalid controller configuration: {}", .0.join("; "))]
     Problems(Vec<String>),
-    #[error("there is no user {0}")]
+    #[error("cannot find system user {0}")]
     NoUser(&'static str, #[source] Option<io::Error>),
 }
 
@@ -79,13 +84,7 @@ impl BootArgs {
         let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let machine = runtime.block_on(self.machine(&file))?;
-        let secrets = runtime.block_on(async { SharedSecrets::read(&*self.secrets.open().await).await });
-        let secrets = secrets.map_err(|error| {
-            Failure::advise(
-                error,
-                "`e2d pki restore` brings back what was lost; `control-plane secrets` makes those of a new cluster",
-            )
-        })?;
+        let secrets = runtime.block_on(self.secrets.read())?;
         let controller = Controller {
             domain: cluster.cluster_domain.clone().unwrap_or_else(|| format!("{name}.{}", file.tag_namespace)),
             tag_namespace: file.tag_namespace.clone(),
@@ -101,32 +100,34 @@ impl BootArgs {
         };
         let problems = controller.problems();
         if !problems.is_empty() {
-            return Err(Failure::with_hint(Exit::BadConfiguration, Refusal::Problems(problems), "nothing was touched"));
+            let hint = "check --controllers, the machine file and the cluster file; nothing was changed";
+            let failure = Failure::with_hint(Exit::BadConfiguration, Refusal::Problems(problems), hint);
+            return Err(failure.reason(Code::InvalidControllerConfig));
         }
         let users = if self.root == "/" { Users::look_up()? } else { Users::default() };
         let boot = Boot { controller: &controller, root: &self.root, owners: &users };
         runtime.block_on(self.run(&boot))
     }
 
-    /// Says what it does as it does it: some steps take minutes.
+    /// Prints each step's changes as soon as it finishes, since a step can take minutes.
     async fn run(&self, boot: &Boot<'_>) -> Result<(), Failure> {
         let steps = if self.root == "/" { &Step::ALL[..] } else { &Step::DISK };
-        let say = |step: &str, what: &str| output::print(&format!("{step:<14}{what}\n"));
-        say("STEP", if self.plan { "WOULD CHANGE" } else { "CHANGED" })?;
-        let mut is_as_planned = true;
+        let row = |step: &str, what: &str| output::print(&format!("{step:<14}{what}\n"));
+        row("STEP", if self.plan { "WOULD CHANGE" } else { "CHANGED" })?;
+        let mut is_converged = true;
         for step in steps.iter().filter(|step| self.from.is_none_or(|from| **step >= from)) {
             let (name, now) = (step.to_string(), Timestamp::now());
-            let changes = match if self.plan { boot.plan(*step, now).await } else { boot.apply(*step, now).await } {
-                Ok(changes) => changes,
-                Err(_) if self.plan && !is_as_planned => vec!["this is seen after the steps before it".into()],
+            let changes = match if self.plan { boot.preview(*step, now).await } else { boot.run(*step, now).await } {
+                Ok(changes) => changes.iter().map(Change::to_string).collect(),
+                Err(_) if self.plan && !is_converged => vec!["unknown until earlier steps are applied".into()],
                 Err(error) => return Err(stopped(error)),
             };
-            is_as_planned &= changes.is_empty();
+            is_converged &= changes.is_empty();
             if changes.is_empty() {
-                say(&name, "nothing")?;
+                row(&name, "nothing")?;
             }
             for change in changes {
-                say(&name, &change)?;
+                row(&name, &change)?;
             }
         }
         Ok(())
@@ -136,19 +137,25 @@ impl BootArgs {
         let path = self.machine.clone().unwrap_or_else(|| MACHINE.into());
         if self.machine.is_none() && !path.exists() {
             let identity = Identity::ask().await;
-            let identity = identity.map_err(|error| Failure::advise(error, format!("say it in {MACHINE}")))?;
+            let identity = identity.map_err(|error| {
+                let hint = format!("outside EC2, create {MACHINE} with node, address, zone and region");
+                Failure::advise(error, hint).reason(Code::InstanceIdentityUnavailable)
+            })?;
             return Ok(Machine::of(identity, &file.tag_namespace, &file.tag_separator));
         }
         let unknown = |source| Refusal::Machine { path: path.clone(), source };
         let text = fs_err::read_to_string(&path).map_err(|error| unknown(error.into()));
         let machine = text.and_then(|text| serde_saphyr::from_str(&text).map_err(|error| unknown(error.into())));
-        machine
-            .map_err(|error| Failure::with_hint(Exit::BadConfiguration, error, "it has node, address, zone and region"))
+        machine.map_err(|error| {
+            let hint = "the file must set node, address, zone and region";
+            Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::InvalidMachineFile)
+        })
     }
 }
 
 fn stopped(error: BootError) -> Failure {
-    Failure::advise(error, "nothing after this step was touched; run it again when the cause is gone")
+    let code = error.source.code();
+    Failure::advise(error, "later steps were skipped; fix the cause and rerun `control-plane boot`").reason(code)
 }
 
 pub(super) fn pick<'a>(
@@ -166,7 +173,8 @@ pub(super) fn pick<'a>(
     };
     found.map_err(|error| {
         let known: Vec<String> = named().map(|(name, _)| name).collect();
-        Failure::with_hint(Exit::BadConfiguration, error, format!("name one with --cluster: {}", known.join(", ")))
+        Failure::with_hint(Exit::BadConfiguration, error, format!("pass --cluster with one of: {}", known.join(", ")))
+            .reason(Code::ClusterNotSelected)
     })
 }
 
@@ -193,7 +201,9 @@ impl Users {
             Ok((program, Owner { uid: user.uid.as_raw(), gid: user.gid.as_raw() }))
         };
         let users: Result<_, Refusal> = programs.into_iter().map(look).collect();
-        users.map(Self).map_err(|error| Failure::advise(error, "make it with `systemd-sysusers`"))
+        users.map(Self).map_err(|error| {
+            Failure::advise(error, "create it with `systemd-sysusers`").reason(Code::SystemUserNotFound)
+        })
     }
 }
 

@@ -1,6 +1,7 @@
-//! The verbs about the cluster file. They change nothing.
+//! `control-plane config`: read-only commands for the cluster file.
 
 use crate::cluster::{self, ClusterFile, FileError};
+use crate::code::Code;
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};
 use e2d_terminal::exit::{Exit, Failure};
@@ -13,28 +14,28 @@ pub struct ConfigArgs {
     pub verb: ConfigVerb,
 }
 
-/// What to do with a cluster file.
+/// Subcommands of `config`.
 #[derive(Debug, Subcommand)]
 pub enum ConfigVerb {
-    /// Say whether it can be used, and if not, all that is wrong
+    /// Validate a cluster file and list its problems
     #[command(after_help = "Example:\n  control-plane config check clusters.yaml")]
     Check(FileArgs),
-    /// Print it with all defaults, in today's form
-    #[command(after_help = "Takes the file of the system before, too: this is how it is converted.\n\n\
+    /// Print a cluster file with all defaults filled in
+    #[command(after_help = "Also converts a stack file of the Pulumi module to a cluster file.\n\n\
         Example:\n  control-plane config show Pulumi.k8s-controllers.yaml > clusters.yaml")]
     Show(FileArgs),
-    /// Print the reference page of the documentation
+    /// Print the cluster file reference as Markdown
     #[command(hide = true)]
     Reference,
-    /// Print its JSON Schema, by which editors complete it
+    /// Print the cluster file's JSON Schema, for editor completion
     #[command(after_help = "Example:\n  control-plane config schema > clusters.schema.json")]
     Schema,
 }
 
-/// Which file.
+/// The cluster file argument.
 #[derive(Debug, Args)]
 pub struct FileArgs {
-    /// The cluster file
+    /// Path to the cluster file
     #[arg(value_name = "FILE", default_value = "clusters.yaml")]
     pub file: Utf8PathBuf,
 }
@@ -45,7 +46,7 @@ impl ConfigArgs {
             ConfigVerb::Check(args) => {
                 let file = args.read()?;
                 let names: Vec<String> = file.clusters.iter().filter_map(|cluster| file.name(cluster)).collect();
-                output::print(&format!("{}: good\n", names.join(", ")))
+                output::print(&format!("{}: valid\n", names.join(", ")))
             }
             ConfigVerb::Show(args) => {
                 let text = serde_saphyr::to_string(&args.read()?).map_err(Failure::failed)?;
@@ -63,7 +64,8 @@ impl FileArgs {
     }
 }
 
-/// A cluster file that cannot be used stays so until somebody changes it.
+/// Exits with 78, because a retry cannot fix the cluster file.
 pub(super) fn refused(error: FileError) -> Failure {
     Failure::with_hint(Exit::BadConfiguration, error, "`control-plane config schema` describes every field")
+        .reason(Code::InvalidClusterFile)
 }

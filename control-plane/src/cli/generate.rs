@@ -1,11 +1,11 @@
-//! Generates shell completions and man pages from the command-line definition.
+//! Generates shell completions, man pages and the CLI reference from the command-line definition.
 
 use super::Cli;
 use camino::Utf8PathBuf;
 use clap::{CommandFactory as _, Subcommand};
 use clap_complete::Shell;
 use e2d_terminal::exit::Failure;
-use e2d_terminal::output;
+use e2d_terminal::{output, reference};
 
 /// What to generate.
 #[derive(Debug, Subcommand)]
@@ -16,13 +16,19 @@ pub enum Generate {
         #[arg(long, value_name = "DIR")]
         dir: Utf8PathBuf,
     },
+    /// Print the CLI reference as Markdown
+    Cli,
 }
 
 impl Generate {
     pub(super) fn carry_out(self) -> Result<(), Failure> {
-        let Self::Man { dir } = self;
-        fs_err::create_dir_all(&dir).map_err(Failure::failed)?;
-        clap_mangen::generate_to(Cli::command(), dir).map_err(Failure::failed)
+        match self {
+            Self::Cli => output::print(&reference::markdown(Cli::command())),
+            Self::Man { dir } => {
+                fs_err::create_dir_all(&dir).map_err(Failure::failed)?;
+                clap_mangen::generate_to(Cli::command(), dir).map_err(Failure::failed)
+            }
+        }
     }
 }
 

@@ -1,11 +1,11 @@
-//! The verb that lets a person in.
+//! `control-plane kubeconfig`: writes a kubeconfig, or merges a cluster into an existing one.
 
 use super::boot::pick;
 use super::config::refused;
 use super::failed;
 use super::vault::VaultPlace;
 use crate::cluster;
-use crate::controller::SharedSecrets;
+use crate::code::Code;
 use anyhow::{Context, anyhow};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
@@ -25,35 +25,36 @@ use zeroize::Zeroizing;
 /// Arguments of `kubeconfig`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Its certificate is good for a year. Called again, it stays until its last quarter, and then another one takes its place, with a new key. \
-    Whoever has the file is an administrator: only you can read it.\n\
-    With --aws there is nothing secret in it: it is for everybody whom the cluster knows by AWS's identities, and who has aws-iam-authenticator.\n\n\
+    after_help = "The client certificate grants cluster-admin access for one year, so the file is written with mode 0600. \
+    Rerunning the command keeps the certificate until the last quarter of its lifetime, then reissues it with a new key.\n\n\
+    With --aws the file contains no credentials and can be shared. Each user needs aws-iam-authenticator and an IAM \
+    identity that is mapped in the cluster.\n\n\
     Examples:\n  control-plane kubeconfig --secrets vault --output admin.yaml\n  \
-    control-plane kubeconfig --secrets vault --aws --role arn:aws:iam::123456789012:role/admins --output everybody.yaml"
+    control-plane kubeconfig --secrets vault --aws --role arn:aws:iam::123456789012:role/admins --output shared.yaml"
 )]
 pub struct KubeconfigArgs {
-    /// Where the cluster's secrets are: a folder (on a controller, /etc/kubernetes is one), or `ssm:/PATH`
-    #[arg(long, value_name = "VAULT")]
+    /// Secret store: a directory (such as /etc/kubernetes on a controller), or `ssm:/PATH`
+    #[arg(long, value_name = "STORE")]
     pub secrets: VaultPlace,
-    /// File to write; other clusters that it knows of stay in it
+    /// File to write; entries for other clusters are kept
     #[arg(long, value_name = "FILE", default_value = "kubeconfig")]
     pub output: Utf8PathBuf,
-    /// Where the API is [default: the cluster's name in its public zone]
+    /// API server URL [default: the cluster's public DNS name and API port]
     #[arg(long, value_name = "URL")]
     pub server: Option<String>,
-    /// The cluster file
+    /// Path to the cluster file
     #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
     pub file: Utf8PathBuf,
-    /// Which cluster, where the file has several
+    /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
     pub cluster: Option<String>,
-    /// Show who one is in AWS, in the place of a certificate
+    /// Authenticate with AWS IAM instead of a client certificate
     #[arg(long)]
     pub aws: bool,
-    /// The role to take on first
+    /// IAM role to assume
     #[arg(long, value_name = "ARN", requires = "aws")]
     pub role: Option<String>,
-    /// The profile of AWS's configuration
+    /// AWS profile to use
     #[arg(long, value_name = "NAME", requires = "aws")]
     pub profile: Option<String>,
 }
@@ -64,22 +65,20 @@ impl KubeconfigArgs {
         let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let known = || file.endpoint(cluster).map(|endpoint| format!("https://{endpoint}:{}", cluster.api_port));
         if self.aws && !cluster.enable_iam_authenticator {
-            let error = anyhow!("{name} knows nobody by AWS's identities");
-            let hint = "set `enable_iam_authenticator` in its cluster file, and boot its controllers again";
-            return Err(Failure::boxed(Exit::Failed, error.into(), Some(hint.into())));
+            let error = anyhow!("IAM authentication is disabled for cluster {name}");
+            let hint = "set `enable_iam_authenticator: true` and rerun `control-plane boot` on each controller";
+            let failure = Failure::boxed(Exit::Failed, error.into(), Some(hint.into()));
+            return Err(failure.reason(Code::IamAuthenticatorDisabled));
         }
         let server = self.server.or_else(known).ok_or_else(|| {
-            let error = anyhow!("{name} has no public name");
-            Failure::boxed(
-                Exit::Usage,
-                error.into(),
-                Some("say where its API is with --server https://ADDRESS:PORT".into()),
-            )
+            let error = anyhow!("cluster {name} has no public DNS name");
+            Failure::boxed(Exit::Usage, error.into(), Some("pass --server https://ADDRESS:PORT".into()))
+                .reason(Code::ApiEndpointUnknown)
         })?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-        let secrets = runtime.block_on(async { SharedSecrets::read(&*self.secrets.open().await).await });
-        let secrets = secrets.map_err(Failure::failed)?;
-        let authority = secrets.authority(Trust::Kubernetes).map_err(Failure::failed)?;
+        let secrets = runtime.block_on(self.secrets.read())?;
+        let authority = secrets.authority(Trust::Kubernetes);
+        let authority = authority.map_err(|error| Failure::failed(error).reason(Code::InvalidClusterCa))?;
         // A link is followed, not replaced.
         let path = self.output.canonicalize_utf8().unwrap_or_else(|_| self.output.clone());
         let known = former(&path, self.aws)?;
@@ -95,11 +94,12 @@ impl KubeconfigArgs {
             let exposure = Exposure::of(metadata.as_ref().map_or(0, MetadataExt::mode));
             if exposure == Exposure::World {
                 output::note(&format!(
-                    "everybody on this machine could read {path}: it gets another key, and so should what it holds of other clusters"
+                    "{path} was world-readable; issuing a new key. Also rotate any other credentials in the file"
                 ));
             }
             let kept = known.filter(|lent| is_good(&leaf, lent, exposure, authority.certificate(), now));
-            Some(kept.map_or_else(|| authority.lend(&leaf, now), Ok).map_err(Failure::failed)?)
+            let issued = kept.map_or_else(|| authority.lend(&leaf, now), Ok);
+            Some(issued.map_err(|error| Failure::failed(error).reason(Code::CertificateNotIssued))?)
         };
         let by_aws = Credential::AwsIam { role: self.role.as_deref(), profile: self.profile.as_deref() };
         let (user, credential) = lent.as_ref().map_or((name.as_str(), by_aws), |(certificate, key)| {
@@ -117,10 +117,7 @@ impl KubeconfigArgs {
         // To make a key may have taken a while.
         let text = match former(&path, self.aws)? {
             None => text,
-            Some(former) => merge(&former, &text).map_err(|source| {
-                let hint = "name another file with --output; this one is as it was";
-                Failure::advise(Unreadable { path: path.clone(), source }, hint)
-            })?,
+            Some(former) => merge(&former, &text).map_err(|source| unreadable(&path, source))?,
         };
         let owner = metadata.map(|former| Owner { uid: former.uid(), gid: former.gid() });
         let write = || -> anyhow::Result<()> {
@@ -137,20 +134,26 @@ fn former(path: &Utf8Path, is_for_everybody: bool) -> Result<Option<Zeroizing<St
     match std::fs::read_to_string(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Ok(former) if former.trim().is_empty() => Ok(None),
-        Err(error) => Err(Failure::failed(Unreadable { path: path.into(), source: error.into() })),
+        Err(error) => Err(unreadable(path, error.into())),
         Ok(_) if is_for_everybody => {
             // Somebody's key may be in it.
-            let error = anyhow!("{path} is there, and what is for everybody takes a file of its own");
-            let hint = "name another one with --output, or delete this one";
-            Err(Failure::boxed(Exit::Failed, error.into(), Some(hint.into())))
+            let error =
+                anyhow!("{path} already exists and may contain private keys; --aws writes a separate, shareable file");
+            let hint = "choose another file with --output, or delete this one";
+            Err(Failure::boxed(Exit::Failed, error.into(), Some(hint.into())).reason(Code::KubeconfigExists))
         }
         Ok(former) => Ok(Some(Zeroizing::new(former))),
     }
 }
 
-/// What is there already cannot be kept, so nothing was written.
+fn unreadable(path: &Utf8Path, source: Box<dyn Error + Send + Sync>) -> Failure {
+    let hint = "choose another file with --output; this one was not changed";
+    Failure::advise(Unreadable { path: path.into(), source }, hint).reason(Code::InvalidKubeconfig)
+}
+
+/// The existing file cannot be merged into, so nothing was written.
 #[derive(Debug, thiserror::Error)]
-#[error("{path} is there, and cannot be read as a kubeconfig")]
+#[error("cannot read existing file {path} as a kubeconfig")]
 struct Unreadable {
     path: Utf8PathBuf,
     source: Box<dyn Error + Send + Sync>,
@@ -160,7 +163,7 @@ struct Unreadable {
 fn merge(former: &str, new: &str) -> Result<Zeroizing<String>, Box<dyn Error + Send + Sync>> {
     let [mut all, new]: [Map<String, Value>; 2] = [serde_saphyr::from_str(former)?, serde_saphyr::from_str(new)?];
     if all.get("kind") != new.get("kind") {
-        return Err("its kind is not Config".into());
+        return Err("expected `kind: Config`".into());
     }
     for (key, value) in new {
         let Value::Array(entries) = value else {

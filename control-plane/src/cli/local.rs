@@ -1,4 +1,4 @@
-//! The verbs about a control plane on this machine.
+//! `control-plane local`: arguments and output of the local control plane commands.
 
 use super::failed;
 use crate::local::place::{PICTURE, Picture, Place, Setting};
@@ -15,37 +15,37 @@ use e2d_terminal::output::{self, Format, Table};
 pub struct LocalArgs {
     #[command(subcommand)]
     pub verb: LocalVerb,
-    /// Folder that all of it is in [default: control-plane in the state folder of your user]
+    /// State directory [default: `$XDG_STATE_HOME/control-plane` or `~/.local/state/control-plane`]
     #[arg(long, value_name = "DIR", global = true)]
     pub folder: Option<Utf8PathBuf>,
 }
 
-/// What to do with it.
+/// Subcommands of `local`.
 #[derive(Debug, Subcommand)]
 pub enum LocalVerb {
-    /// Start it, and wait until it is ready
+    /// Start the control plane and wait until it is ready
     Up(UpArgs),
-    /// Show its controllers and their programs
+    /// Show the state of each controller's components
     Status(StatusArgs),
-    /// Print the path of a kubeconfig that makes you its administrator
+    /// Write the admin kubeconfig and print its path
     Kubeconfig,
-    /// Lose a controller's machine with its disk; another one takes its place
+    /// Simulate a machine failure: kill a controller and delete its disk; it is replaced automatically
     Kill {
-        /// Its number
+        /// Controller number, as shown by `control-plane local status`
         #[arg(value_name = "N")]
         number: u8,
     },
-    /// Keep everything in one archive, and end all machines with their disks
+    /// Save a final snapshot, stop all controllers and delete their disks
     Pause,
-    /// Start new machines, and go on where it was paused
+    /// Start a paused or stopped control plane with its previous options and data
     Resume,
-    /// End it
+    /// Stop the control plane, keeping its data for the next start
     Down {
-        /// Delete backups and secrets too
+        /// Delete the state directory, including all data, backups and secrets
         #[arg(long)]
         delete: bool,
     },
-    /// Look after it: started by `up`
+    /// Run the supervisor (started by `up`)
     #[command(hide = true)]
     Tend,
 }
@@ -53,16 +53,16 @@ pub enum LocalVerb {
 /// Arguments of `local up`.
 #[derive(Debug, Args)]
 pub struct UpArgs {
-    /// How many controllers: 3 take root, for network namespaces
+    /// Number of controllers; 3 requires root, to create network namespaces
     #[arg(long, value_name = "N", default_value = "1", value_parser = ["1", "3"])]
     pub controllers: String,
-    /// Port on loopback where the API is
+    /// Port for the Kubernetes API on 127.0.0.1
     #[arg(long, value_name = "PORT", default_value_t = 6443)]
     pub port: u16,
-    /// Folder of programs that are not in PATH; may be repeated
+    /// Directory to search before PATH for the e2d, etcd and Kubernetes binaries; repeatable
     #[arg(long, value_name = "DIR")]
     pub programs: Vec<Utf8PathBuf>,
-    /// Cluster file [default: a cluster called `local`]
+    /// Path to a cluster file, whose first cluster is used [default: a built-in cluster named `local`]
     #[arg(long, value_name = "FILE")]
     pub file: Option<Utf8PathBuf>,
 }
@@ -70,7 +70,7 @@ pub struct UpArgs {
 /// Arguments of `local status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
-    /// How to print
+    /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
     pub output: Format,
 }
@@ -93,7 +93,7 @@ impl LocalArgs {
             LocalVerb::Down { delete: false } => commands::down(&place).map(|keeps_disks| {
                 if keeps_disks {
                     output::note(
-                        "not all of it is in an archive: the disks are kept, and the next `up` goes on with them",
+                        "no final snapshot was saved; the disks are kept for the next `control-plane local up`",
                     );
                 }
             }),
@@ -130,7 +130,7 @@ impl StatusArgs {
         if self.output == Format::Json {
             return output::print(&output::json(&picture)?);
         }
-        let mut table = Table::new(&["CONTROLLER", "ADDRESS", "PROGRAM", "STATE", "PID", "STARTED AGAIN", "MEMORY"]);
+        let mut table = Table::new(&["CONTROLLER", "ADDRESS", "COMPONENT", "STATE", "PID", "RESTARTS", "MEMORY"]);
         for controller in &picture.controllers {
             let head = [controller.number.to_string(), controller.address.to_string()];
             if let Some(trouble) = &controller.trouble {
@@ -139,8 +139,8 @@ impl StatusArgs {
             for program in &controller.programs {
                 let state = match (program.is_ready, program.pid) {
                     (true, _) => "ready",
-                    (false, Some(_)) => "starts",
-                    (false, None) => "waits",
+                    (false, Some(_)) => "starting",
+                    (false, None) => "waiting",
                 };
                 let pid = program.pid.map(|pid| pid.to_string()).unwrap_or_default();
                 let memory = program.pid.map(|pid| format!("{} MB", memory_megabytes(pid))).unwrap_or_default();

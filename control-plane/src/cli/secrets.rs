@@ -1,9 +1,10 @@
-//! The verb that makes what all controllers of a cluster share, or brings it from one place to another.
+//! `control-plane secrets`: generates the secrets that all controllers share, or copies them between stores.
 
 use super::boot::pick;
 use super::config::refused;
 use super::vault::VaultPlace;
 use crate::cluster;
+use crate::code::Code;
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_pki::cluster::secrets::{self, Owner, SecretsError};
@@ -14,24 +15,24 @@ use jiff::Timestamp;
 /// Arguments of `secrets`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "What is there is left as it is, unless you say --replace. Keep a copy: without the authorities' keys no machine can join, and without \
-    pki/encryption.keys nobody can read the cluster's Secrets. `e2d pki backup` keeps one beside the backups.\n\n\
+    after_help = "Existing secrets are kept unless you pass --replace. Back them up with `e2d pki backup`: without the \
+    CA keys no machine can join, and without pki/encryption.keys the cluster's Secrets cannot be decrypted.\n\n\
     Examples:\n  control-plane secrets vault --file clusters.yaml\n  control-plane secrets ssm:/secrets/prod --from vault --replace"
 )]
 pub struct SecretsArgs {
-    /// Where they are kept: a folder, or `ssm:/PATH` for AWS Systems Manager
-    #[arg(value_name = "VAULT")]
+    /// Secret store to write to: a directory, or `ssm:/PATH` for AWS Systems Manager Parameter Store
+    #[arg(value_name = "STORE")]
     pub vault: VaultPlace,
-    /// Copy them from this place, and make none
-    #[arg(long, value_name = "VAULT")]
+    /// Copy the secrets from this store instead of generating them
+    #[arg(long, value_name = "STORE")]
     pub from: Option<VaultPlace>,
-    /// Copy those too that differ
+    /// Overwrite secrets that differ from the source
     #[arg(long, requires = "from")]
     pub replace: bool,
-    /// The cluster file
+    /// Path to the cluster file
     #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
     pub file: Utf8PathBuf,
-    /// Which cluster, where the file has several
+    /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
     pub cluster: Option<String>,
 }
@@ -39,24 +40,17 @@ pub struct SecretsArgs {
 impl SecretsArgs {
     pub(super) fn carry_out(self) -> Result<(), Failure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-        let mut table = Table::new(&["SECRET", "WHAT"]);
-        for (name, what) in runtime.block_on(self.bring_about())? {
+        let mut table = Table::new(&["SECRET", "RESULT"]);
+        for (name, what) in runtime.block_on(self.populate())? {
             table.row([name, what.into()]);
         }
         output::print(&table.text())
     }
 
-    async fn bring_about(&self) -> Result<Vec<(String, &'static str)>, Failure> {
+    async fn populate(&self) -> Result<Vec<(String, &'static str)>, Failure> {
         let vault = self.vault.open().await;
         if let Some(from) = &self.from {
-            let copied =
-                secrets::copy(&*from.open().await, &*vault, self.replace).await.map_err(|error| match error {
-                    SecretsError::Differs(_) => Failure::advise(
-                        error,
-                        "nothing was copied; make sure which is the newer one, and say --replace",
-                    ),
-                    other => Failure::failed(other),
-                })?;
+            let copied = secrets::copy(&*from.open().await, &*vault, self.replace).await.map_err(failed)?;
             return Ok(copied
                 .into_iter()
                 .map(|(name, is_new)| (name, if is_new { "copied" } else { "replaced" }))
@@ -66,7 +60,17 @@ impl SecretsArgs {
         let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let environment = file.environment().unwrap_or_else(|| name.clone());
         let owner = Owner { cluster: &name, environment: &environment, key_type: cluster.key_type.into() };
-        let made = secrets::complete(&*vault, owner, Timestamp::now()).await.map_err(Failure::failed)?;
-        Ok(made.into_iter().map(|name| (name, "made")).collect())
+        let made = secrets::complete(&*vault, owner, Timestamp::now()).await.map_err(failed)?;
+        Ok(made.into_iter().map(|name| (name, "created")).collect())
     }
+}
+
+fn failed(error: SecretsError) -> Failure {
+    let code = Code::of_secrets(&error);
+    let hint = match error {
+        SecretsError::Differs(_) => "nothing was copied; if the source is current, overwrite with --replace",
+        SecretsError::Lost(_) => "restore it with `e2d pki restore`",
+        _ => return Failure::failed(error).reason(code),
+    };
+    Failure::advise(error, hint).reason(code)
 }

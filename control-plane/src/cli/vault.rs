@@ -1,8 +1,11 @@
-//! Where the secrets of a cluster are, as people say it.
+//! Parses and opens a secret store location: a directory or `ssm:/PATH`.
 
+use crate::code::Code;
+use crate::controller::SharedSecrets;
 use camino::Utf8PathBuf;
 use control_plane_aws::Parameters;
 use e2d_pki::vault::{Folder, Vault};
+use e2d_terminal::exit::Failure;
 use std::convert::Infallible;
 use std::str::FromStr;
 
@@ -30,6 +33,19 @@ impl FromStr for VaultPlace {
 }
 
 impl VaultPlace {
+    /// Reads all of a cluster's secrets.
+    pub(super) async fn read(&self) -> Result<SharedSecrets, Failure> {
+        SharedSecrets::read(&*self.open().await).await.map_err(|error| {
+            let code = error.code();
+            let hint = if code == Code::SecretStoreUnavailable {
+                "check --secrets and your access to the secret store"
+            } else {
+                "restore lost secrets with `e2d pki restore`; for a new cluster, run `control-plane secrets STORE`"
+            };
+            Failure::advise(error, hint).reason(code)
+        })
+    }
+
     pub(super) async fn open(&self) -> Box<dyn Vault> {
         match self {
             Self::Folder(folder) => Box::new(Folder(folder.clone())),

@@ -1,4 +1,4 @@
-//! What no type can tell: whether what a cluster file asks for can be. Pure.
+//! Semantic validation of a parsed cluster file. Pure.
 
 use super::{Cluster, ClusterFile};
 use e2d_pki::LONGEST_VALUE;
@@ -11,7 +11,7 @@ const HOST_BITS: std::ops::RangeInclusive<u8> = 6..=20;
 const AROUND_NAME: usize = "Kubernetes Cluster  Proxy Root CA 1".len();
 
 /// What a DNS label is (RFC 1123), in lower case.
-const LABEL: &str = "up to 63 of a-z, 0-9 and -, with a letter or digit at both ends";
+const LABEL: &str = "1-63 characters of a-z, 0-9 and '-', alphanumeric at both ends";
 /// A DNS name has 253 characters at most, and before these come `kubernetes.default.svc.` or a zone.
 const LONGEST_DOMAIN: usize = 253 - "kubernetes.default.svc.".len();
 /// The longest time for which e2d keeps backups.
@@ -37,19 +37,19 @@ pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
     let mut found = Vec::new();
     let mut names = BTreeSet::new();
     if file.clusters.is_empty() {
-        found.push(Problem { cluster: String::new(), what: "`clusters` is empty: there is nothing to do".into() });
+        found.push(Problem { cluster: String::new(), what: "`clusters` is empty; define at least one cluster".into() });
     }
     found.extend(of_environment(file).into_iter().map(|what| Problem { cluster: String::new(), what }));
     for (index, cluster) in file.clusters.iter().enumerate() {
         let name = file.name(cluster).unwrap_or_else(|| format!("cluster {}", index + 1));
         let mut whats = of_cluster(file, cluster);
         if !names.insert(name.clone()) {
-            whats.push("two clusters have this name".into());
+            whats.push("duplicate cluster name".into());
         }
         for other in &file.clusters[..index] {
             let (own, theirs) = (cluster.service_cidr, other.service_cidr);
             if own.contains(&theirs) || theirs.contains(&own) {
-                whats.push(format!("its service_cidr {own} and {theirs} of another cluster overlap"));
+                whats.push(format!("service_cidr {own} overlaps {theirs} of another cluster"));
             }
         }
         found.extend(whats.into_iter().map(|what| Problem { cluster: name.clone(), what }));
@@ -61,10 +61,10 @@ fn of_environment(file: &ClusterFile) -> Vec<String> {
     let environment = file.environment();
     let mut whats = Vec::new();
     if let Some(name) = environment.filter(|name| !is_label(name)) {
-        whats.push(format!("the environment's name {name:?} is no DNS label: {LABEL}"));
+        whats.push(format!("environment name {name:?} must be a DNS label ({LABEL})"));
     }
     if !is_domain(&file.tag_namespace) {
-        whats.push(format!("tag_namespace {:?} is no DNS name: each part is a label, {LABEL}", file.tag_namespace));
+        whats.push(format!("tag_namespace {:?} must be a DNS name (each label: {LABEL})", file.tag_namespace));
     }
     if file.e2d_snapshot_retention_time.is_some_and(|days| !(1..=MOST_DAYS).contains(&days)) {
         whats.push(format!("e2d_snapshot_retention_time must be between 1 and {MOST_DAYS} days"));
@@ -75,43 +75,39 @@ fn of_environment(file: &ClusterFile) -> Vec<String> {
 fn of_cluster(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
     let mut whats = Vec::new();
     let endpoint = file.endpoint(cluster);
-    for (what, name) in [("cluster_domain", &cluster.cluster_domain), ("the name of its API", &endpoint)] {
+    for (what, name) in [("cluster_domain", &cluster.cluster_domain), ("API endpoint", &endpoint)] {
         if let Some(name) = name.as_ref().filter(|name| !is_domain(name)) {
             whats.push(format!(
-                "{what} {name:?} is no DNS name of at most {LONGEST_DOMAIN} characters: each part is a label, {LABEL}"
+                "{what} {name:?} must be a DNS name of at most {LONGEST_DOMAIN} characters (each label: {LABEL})"
             ));
         }
     }
     match file.name(cluster) {
-        None => whats.push("it has no `name`, and the environment's is not known".into()),
+        None => whats.push("`name` is required unless sysenv, or namespace, region, purpose and phase, are set".into()),
         Some(name) if !is_label(&name) => {
-            whats.push(format!("its name {name:?} is no DNS label: {LABEL}"));
+            whats.push(format!("name {name:?} must be a DNS label ({LABEL})"));
         }
         Some(name) if name.len() + AROUND_NAME > LONGEST_VALUE => {
-            whats.push(format!(
-                "its name has {} characters, and {} are allowed",
-                name.len(),
-                LONGEST_VALUE - AROUND_NAME
-            ));
+            whats.push(format!("name has {} characters; the maximum is {}", name.len(), LONGEST_VALUE - AROUND_NAME));
         }
         Some(_) => {}
     }
     if let Some(mirror) = cluster.mirror().filter(|mirror| !is_url(mirror)) {
-        whats.push(format!("docker_registry_cache {mirror:?} is no URL of http or https"));
+        whats.push(format!("docker_registry_cache {mirror:?} must be an http or https URL"));
     }
     for (at, issuer) in cluster.service_account_issuers.iter().enumerate() {
         if !is_url(issuer) && !is_plain(issuer) {
             whats.push(format!(
-                "the issuer {issuer:?} of service_account_issuers is neither a URL of http or https nor a plain name"
+                "service_account_issuers entry {issuer:?} must be an http or https URL, or a plain name"
             ));
         }
         if cluster.service_account_issuers[..at].contains(issuer) {
-            whats.push(format!("service_account_issuers names {issuer} twice"));
+            whats.push(format!("service_account_issuers lists {issuer} twice"));
         }
     }
     let cidr = cluster.service_cidr;
     if cidr.trunc() != cidr {
-        whats.push(format!("service_cidr {cidr} has bits after its prefix; {} was perhaps meant", cidr.trunc()));
+        whats.push(format!("service_cidr {cidr} has host bits set; did you mean {}?", cidr.trunc()));
     }
     let host_bits = cidr.max_prefix_len() - cidr.prefix_len();
     if !HOST_BITS.contains(&host_bits) {
@@ -119,7 +115,7 @@ fn of_cluster(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
         whats.push(format!("service_cidr {cidr} must be between /{largest} and /{smallest}"));
     } else if cluster.coredns_clusterip_index < 2 || cluster.dns_address().is_none() {
         let index = cluster.coredns_clusterip_index;
-        whats.push(format!("coredns_clusterip_index {index} is outside of {cidr}, or one of its first two addresses"));
+        whats.push(format!("coredns_clusterip_index {index} must be at least 2 and within {cidr}"));
     }
     whats
 }

@@ -1,7 +1,6 @@
-//! The file of the system before: `Pulumi.k8s-controllers.yaml`.
+//! Converts a stack file of the Pulumi module (`Pulumi.k8s-controllers.yaml`) to a cluster file.
 //!
-//! It has everything under `config`, each key with the name of the stack before it, and says the same. Keys of the tool that read it mean
-//! nothing here.
+//! The same fields appear there under `config`, prefixed with the stack name. Pulumi's own keys are ignored.
 
 use serde_json::{Map, Value};
 
@@ -18,7 +17,7 @@ pub(super) fn convert(tree: Value) -> Result<Option<Value>, String> {
     let Value::Object(mut top) = tree else { return Ok(None) };
     let Some(Value::Object(config)) = top.remove("config") else { return Ok(None) };
     if let Some(key) = top.keys().find(|key| !OF_THE_TOOL.contains(&key.as_str())) {
-        return Err(format!("`{key}` stands beside `config`: of old, it is `{STACK}{key}` in there"));
+        return Err(format!("unexpected top-level key `{key}`; move it under `config` as `{STACK}{key}`"));
     }
     let mut file = Map::new();
     for (key, value) in config {
@@ -26,13 +25,13 @@ pub(super) fn convert(tree: Value) -> Result<Option<Value>, String> {
         let renamed = RENAMED.into_iter().find_map(|(old, new)| (old == key).then_some(new));
         if let Some(path) = encrypted(&value, &key) {
             return Err(format!(
-                "`{path}` is encrypted, and Pulumi has the key: put what `pulumi config get --path '{path}'` prints in its place"
+                "`{path}` is encrypted by Pulumi; replace it with the output of `pulumi config get --path '{path}'`"
             ));
         }
         match (renamed, key.strip_prefix(STACK)) {
             (Some(name), _) | (None, Some(name)) => drop(file.insert(name.to_owned(), without_nulls(value))),
             (None, None) if key == "thunder:provider" && value == "aws" => {}
-            (None, None) => return Err(format!("`{key}` is known neither today nor of old; keys begin with {STACK}")),
+            (None, None) => return Err(format!("unknown key `{key}` under `config`; expected the prefix `{STACK}`")),
         }
     }
     Ok(Some(Value::Object(file)))

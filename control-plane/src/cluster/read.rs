@@ -1,4 +1,4 @@
-//! Reads a cluster file, and says of a mistake where it is and what was meant.
+//! Reads and validates a cluster file. Parse errors give the line and a spelling suggestion, without quoting the line.
 
 use super::check::{Problem, problems};
 use super::{ClusterFile, old};
@@ -15,7 +15,7 @@ const LARGEST_BYTES: u64 = 1024 * 1024;
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
     /// It cannot be read.
-    #[error("{path} cannot be read")]
+    #[error("cannot read cluster file {path}")]
     Read {
         /// The file.
         path: Utf8PathBuf,
@@ -23,7 +23,7 @@ pub enum FileError {
         source: io::Error,
     },
     /// It is not what a cluster file is.
-    #[error("{path} is not a cluster file: {why}")]
+    #[error("cannot parse {path}: {why}")]
     Form {
         /// The file.
         path: Utf8PathBuf,
@@ -31,7 +31,7 @@ pub enum FileError {
         why: String,
     },
     /// It can be understood, and says what cannot be.
-    #[error("{path} asks for what cannot be:{}", list(.problems))]
+    #[error("{path} has invalid values:{}", list(.problems))]
     Problems {
         /// The file.
         path: Utf8PathBuf,
@@ -51,7 +51,7 @@ pub fn read(path: &Utf8Path) -> Result<ClusterFile, FileError> {
     let file = std::fs::File::open(path).map_err(failed)?;
     file.take(LARGEST_BYTES + 1).read_to_string(&mut text).map_err(failed)?;
     if text.len() as u64 > LARGEST_BYTES {
-        return Err(FileError::Form { path: path.into(), why: format!("it has more than {LARGEST_BYTES} bytes") });
+        return Err(FileError::Form { path: path.into(), why: format!("file is larger than {LARGEST_BYTES} bytes") });
     }
     let file = parse(&text).map_err(|why| FileError::Form { path: path.into(), why })?;
     let problems = problems(&file);
@@ -70,8 +70,7 @@ pub(super) fn parse(text: &str) -> Result<ClusterFile, String> {
             // Clients know the API by a name in it, and old tokens the issuer.
             if file.public_base_domain.is_none() {
                 return Err(
-                    "`k8s-controllers:public_base_domain` is missing, which was taken from the surroundings of old"
-                        .into(),
+                    "`k8s-controllers:public_base_domain` is not set; copy it from `Thunder.common.yaml`".into()
                 );
             }
             Ok(file)
@@ -88,16 +87,16 @@ fn explain(error: &Error, text: Option<&str>) -> String {
         format!("line {} ({}): ", at.line(), key.trim_start_matches([' ', '-']))
     });
     let place = place.unwrap_or_default();
-    let (word, known) = match error {
-        Error::SerdeUnknownField { field: word, expected, .. }
-        | Error::SerdeUnknownVariant { variant: word, expected, .. } => (word, expected),
+    let (kind, word, known) = match error {
+        Error::SerdeUnknownField { field, expected, .. } => ("field", field, expected),
+        Error::SerdeUnknownVariant { variant, expected, .. } => ("value", variant, expected),
         other => {
             let what = other.to_string();
             return format!("{place}{}", what.split_once(" at line ").map_or(what.as_str(), |(what, _)| what));
         }
     };
     match nearest(word, known.iter().copied()) {
-        Some(meant) => format!("{place}`{word}` is not known; `{meant}` was perhaps meant"),
-        None => format!("{place}`{word}` is not known; known are {}", known.join(", ")),
+        Some(meant) => format!("{place}unknown {kind} `{word}`; did you mean `{meant}`?"),
+        None => format!("{place}unknown {kind} `{word}`; expected one of: {}", known.join(", ")),
     }
 }

@@ -1,4 +1,4 @@
-//! The API server.
+//! kube-apiserver flags, and its authentication, audit and encryption configuration.
 
 use super::authenticator::WEBHOOK;
 use super::{CIPHER_SUITES, Controller, FOLDER, yaml};

@@ -1,4 +1,4 @@
-//! aws-iam-authenticator, which the API server asks whom a token of AWS's identity service stands for.
+//! Configuration of aws-iam-authenticator, the webhook that maps AWS IAM identities to Kubernetes users.
 
 use super::{Controller, FOLDER, yaml};
 use crate::service::{Flags, Ready, Service};

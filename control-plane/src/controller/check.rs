@@ -1,4 +1,4 @@
-//! What no controller can be, told before anything is written.
+//! Validates a controller's configuration before boot writes anything.
 
 use super::Controller;
 use crate::cluster::is_domain;
@@ -19,34 +19,34 @@ impl Controller {
         let Self { machine, cluster, controllers, .. } = self;
         let mut whats = Vec::new();
         if !SIZES.contains(&controllers.len()) {
-            whats.push(format!("there are {} controllers, and 1, 3 or 5 are allowed", controllers.len()));
+            whats.push(format!("--controllers must list 1, 3 or 5 addresses, got {}", controllers.len()));
         }
         if !controllers.contains(&machine.address) {
-            whats.push(format!("this machine's address {} is not among those of the controllers", machine.address));
+            whats.push(format!("this machine's address {} is not in --controllers", machine.address));
         }
         if !is_domain(&machine.node) || NODE.len() + machine.node.len() > LONGEST_VALUE {
             let most = LONGEST_VALUE - NODE.len();
             whats.push(format!(
-                "{:?} is no name of a Node: a DNS name in lower case of at most {most} characters",
+                "node name {:?} must be a lowercase DNS name of at most {most} characters",
                 machine.node
             ));
         }
         for (what, value) in [("zone", &machine.zone), ("region", &machine.region)] {
             if !is_part(value) {
-                whats.push(format!("the {what} {value:?} has other characters than letters, digits, -, _ and ."));
+                whats.push(format!("{what} {value:?} must be a label value: 1-63 letters, digits, '-', '_' or '.', alphanumeric at both ends"));
             }
         }
         if cluster.api_port == 0 || TAKEN.contains(&cluster.api_port) {
-            whats.push(format!("api_port {} is another program's", cluster.api_port));
+            whats.push(format!("api_port {} is reserved; choose another port", cluster.api_port));
         }
         if cluster.service_cidr.addr().is_ipv4() != machine.address.is_ipv4() {
             whats.push(format!(
-                "service_cidr {} and this machine's address {} are of two kinds",
+                "service_cidr {} and this machine's address {} must use the same IP family",
                 cluster.service_cidr, machine.address
             ));
         }
         if let Some(address) = controllers.iter().find(|address| cluster.service_cidr.contains(*address)) {
-            whats.push(format!("service_cidr {} holds the controller {address}, too", cluster.service_cidr));
+            whats.push(format!("service_cidr {} must not contain controller address {address}", cluster.service_cidr));
         }
         whats
     }

@@ -1,4 +1,4 @@
-//! The controller manager.
+//! kube-controller-manager flags and kubeconfig.
 
 use super::{Controller, FOLDER};
 use crate::service::{Flags, Ready, Service};

@@ -1,4 +1,4 @@
-//! e2d, and etcd with it.
+//! Configuration of e2d, which runs the controller's etcd member.
 
 use super::Controller;
 use crate::service::{Ready, Service};

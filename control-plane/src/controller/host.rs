@@ -1,4 +1,4 @@
-//! The machine itself: what it is called, and where it asks for names of the cluster.
+//! Host configuration: the hostname, and DNS forwarding for cluster domains.
 
 use super::Controller;
 use crate::tree::File;

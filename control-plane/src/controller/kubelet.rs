@@ -1,4 +1,4 @@
-//! The kubelet.
+//! Kubelet flags, configuration and Node labels.
 
 use super::{CIPHER_SUITES, Controller, FOLDER, yaml};
 use crate::cluster::CgroupDriver;

@@ -1,4 +1,4 @@
-//! The scheduler.
+//! kube-scheduler flags and kubeconfig.
 
 use super::{Controller, FOLDER};
 use crate::service::{Flags, Ready, Service};

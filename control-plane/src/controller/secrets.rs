@@ -1,6 +1,7 @@
-//! The cluster's own secrets on one controller: each where its readers look, and nobody else's.
+//! Reads the cluster's shared secrets and lays them out as files, each private key readable only by its user.
 
 use super::{Controller, FOLDER};
+use crate::code::Code;
 use crate::controller::controller_manager::KEYS;
 use crate::tree::{File, Private};
 use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, GOSSIP_KEY, encryption_keys, names};
@@ -22,11 +23,23 @@ pub enum MissingSecret {
     #[error(transparent)]
     Vault(#[from] VaultError),
     /// What the API server encrypts Secrets with cannot be used.
-    #[error("line {0} of {ENCRYPTION_KEYS} is no name, a blank, and 32 bytes in base64, or has the name of another")]
+    #[error("line {0} of {ENCRYPTION_KEYS} is invalid: expected a unique name, a space and a base64 32-byte key")]
     EncryptionKey(usize),
     /// It lacks one, and it is not a controller's to make that.
-    #[error("the vault has no {0}")]
+    #[error("secret {0} not found in the secret store")]
     NoSecret(String),
+}
+
+impl MissingSecret {
+    /// Returns the reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::Vault(_) => Code::SecretStoreUnavailable,
+            Self::EncryptionKey(_) => Code::InvalidSecret,
+            Self::NoSecret(_) => Code::SecretNotFound,
+        }
+    }
 }
 
 impl SharedSecrets {

@@ -1,68 +1,79 @@
-//! What people do with a local control plane. Each verb writes or reads files of its folder; the supervisor does the rest.
+//! The local control plane commands. Each writes a request to the state directory and waits for the supervisor,
+//! reporting progress on standard error. [`Code::of`] gives the reason code of their errors.
 
 use super::place::{ControllerPicture, ORDER, Order, PICTURE, Picture, Place, SETTING, Setting};
-use super::supervisor::{PROGRAMS, find_one, named};
+use super::supervisor::{PROGRAMS, find_binary, load_cluster};
+use crate::code::Code;
+use crate::progress::Progress;
 use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pki::cluster::{Trust, administrator};
 use e2d_pki::kubeconfig::{Authority as Trusted, Credential, Kubeconfig};
 use e2d_pki::{Authority, issue};
+use e2d_terminal::output;
 use jiff::Timestamp;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-/// How often a program must have ended before nobody waits for it any more.
-const HOPELESS: u32 = 5;
+/// The number of restarts that counts as a crash loop.
+const CRASH_LOOP_RESTARTS: u32 = 5;
 const TICK: Duration = Duration::from_millis(200);
 /// How long a control plane may take to be ready.
-const READY_WITHIN: Duration = Duration::from_mins(3);
-/// How long e2d may take to do what it is told.
-const TOLD_WITHIN: Duration = Duration::from_mins(1);
-/// How long it may take to stop in order.
-const GONE_WITHIN: Duration = Duration::from_mins(2);
+const READY_TIMEOUT: Duration = Duration::from_mins(3);
+/// How long an `e2d` command may take.
+const COMMAND_TIMEOUT: Duration = Duration::from_mins(1);
+/// How long a graceful stop may take.
+const STOP_TIMEOUT: Duration = Duration::from_mins(2);
 
-/// Starts what `setting` asks for, or what is there and does not run, and waits until all of it is ready.
+/// Starts a control plane with `setting`, or with its saved options, and waits until it is ready.
 pub fn up(place: &Place, setting: Option<&Setting>) -> Result<()> {
     match (setting, place.read::<Setting>(SETTING)?) {
         (None, _) => drop(place.setting()?),
-        // All of the folder is deleted one day.
+        // `down --delete` removes the whole directory.
         (Some(_), None) if place.0.read_dir().is_ok_and(|mut entries| entries.next().is_some()) => {
-            bail!("{} holds other things: a control plane takes a folder of its own", place.0)
+            let message = format!("{} contains other files; pass a new or empty directory as --folder", place.0);
+            bail!(Code::StateDirectoryNotEmpty.error(message))
         }
-        (Some(setting), Some(former)) if *setting != former && is_running(place)? => {
-            bail!("another control plane runs in {}: end it first with `control-plane local down`", place.0)
-        }
-        (Some(setting), Some(former)) if setting.controllers != former.controllers && place.has_disks() => {
-            let number = former.controllers;
-            bail!(
-                "{} holds disks of {number} controllers: start {number}, and then `control-plane local down`",
+        (Some(setting), Some(previous)) if *setting != previous && is_running(place)? => {
+            bail!(Code::LocalClusterAlreadyRunning.error(format!(
+                "a control plane with different options is running in {}; stop it with `control-plane local down`",
                 place.0
-            )
+            )))
+        }
+        (Some(setting), Some(previous)) if setting.controllers != previous.controllers && place.has_disks() => {
+            bail!(Code::ControllerCountMismatch.error(format!(
+                "{} has the disks of a {}-controller cluster; before resizing, save a final snapshot with \
+                 `control-plane local resume` and `control-plane local down`",
+                place.0, previous.controllers
+            )))
         }
         (Some(setting), _) => {
             fs_err::create_dir_all(&place.0)?;
             place.write(SETTING, setting)?;
         }
     }
-    for folder in [place.vault(), place.backups(), place.0.join("logs")] {
-        fs_err::create_dir_all(folder)?;
+    for directory in [place.vault(), place.backups(), place.0.join("logs")] {
+        fs_err::create_dir_all(directory)?;
     }
+    output::note(&format!("starting the control plane in {}", place.0));
     place.write(ORDER, &Order::Up)?;
     if is_running(place)? {
-        // After a pause that was broken off it would wait for ever. A cluster that is not paused says so, which is as well.
-        let _ = tell_e2d(place, &["resume"]);
+        // An interrupted pause leaves etcd paused. If it is not paused, the command fails harmlessly.
+        let _ = run_e2d(place, &["resume"]);
     } else {
-        // That of the last supervisor says nothing of the next.
+        // Discard the previous supervisor's status.
         place.write(PICTURE, &Picture::default())?;
         start_supervisor(place)?;
     }
     wait_until_ready(place)?;
-    write_kubeconfig(place)
+    write_kubeconfig(place)?;
+    output::note(&format!("control plane is ready; use it with: export KUBECONFIG={}", place.kubeconfig()));
+    Ok(())
 }
 
-/// Whether a supervisor looks after it.
+/// Returns whether the supervisor is running.
 pub fn is_running(place: &Place) -> Result<bool> {
     match fs_err::File::open(place.lock()) {
         Ok(file) => Ok(file.file().try_lock().is_err()),
@@ -71,68 +82,95 @@ pub fn is_running(place: &Place) -> Result<bool> {
     }
 }
 
+fn require_running(place: &Place) -> Result<()> {
+    if !is_running(place)? {
+        let message = "the control plane is not running; start it with `control-plane local resume`";
+        bail!(Code::LocalClusterNotRunning.error(message));
+    }
+    Ok(())
+}
+
 fn supervisor_log(place: &Place) -> Utf8PathBuf {
     place.0.join("logs/supervisor.log")
 }
 
-/// The supervisor lives on when this command ends, and when its terminal does.
+/// Starts the supervisor in its own session, so that it outlives this command and its terminal.
 fn start_supervisor(place: &Place) -> Result<()> {
-    // Of the last one nothing is repeated.
+    // Truncate the log, so that old errors are not reported again.
     let log = fs_err::File::create(supervisor_log(place))?.into_parts().0;
     let mut supervisor = Command::new("setsid");
     supervisor.arg(std::env::current_exe()?).args(["local", "tend", "--folder", place.0.as_str()]);
     supervisor.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
-    supervisor.spawn().context("cannot start the supervisor: setsid comes with util-linux")?;
+    supervisor.spawn().context(Code::LocalSupervisorFailed.error("cannot run setsid; install util-linux"))?;
     Ok(())
 }
 
 fn wait_until_ready(place: &Place) -> Result<()> {
-    let begun = Instant::now();
-    // What ended before does not count.
-    let former: Picture = place.read(PICTURE)?.unwrap_or_default();
+    let mut progress = Progress::start();
+    // Earlier restarts do not count towards a crash loop.
+    let previous: Picture = place.read(PICTURE)?.unwrap_or_default();
     loop {
         std::thread::sleep(TICK);
-        let picture: Picture = place.read(PICTURE)?.unwrap_or_default();
+        let status: Picture = place.read(PICTURE)?.unwrap_or_default();
         let is_running = is_running(place)?;
-        if is_running && picture.is_ready() {
+        if is_running && status.is_ready() {
             return Ok(());
         }
-        if !is_running && begun.elapsed() > 10 * TICK {
+        if !is_running && progress.elapsed() > 10 * TICK {
             let log = fs_err::read_to_string(supervisor_log(place))?;
-            let said = if log.is_empty() { "it said nothing" } else { log.trim_start_matches("error: ").trim_end() };
-            bail!("the supervisor ended: {said}");
+            let cause = if log.is_empty() { "(no output)" } else { log.trim_start_matches("error: ").trim_end() };
+            bail!(Code::LocalSupervisorFailed.error(format!("the supervisor exited: {cause}")));
         }
-        if let Some((number, program)) = hopeless(&picture, &former) {
+        if let Some((number, program)) = crash_looping(&status, &previous) {
             let log = place.log(number, program);
             let text = fs_err::read_to_string(&log)?;
-            let last = text.lines().next_back().unwrap_or("it said nothing");
-            bail!("{program} of controller {number} ends again and again, and is still tried; {log} ends with: {last}");
+            let last = text.lines().next_back().unwrap_or("(none)");
+            bail!(Code::ComponentCrashLooping.error(format!(
+                "{program} on controller {number} is crash-looping and will be retried; last line of {log}: {last}"
+            )));
         }
-        if begun.elapsed() > READY_WITHIN {
-            bail!(
-                "it is not ready after {READY_WITHIN:?}; see `control-plane local status` and {}",
+        let waiting = format!("waiting for {}", pending(&status));
+        if progress.elapsed() > READY_TIMEOUT {
+            bail!(Code::ComponentNotReady.error(format!(
+                "timed out after {READY_TIMEOUT:?} {waiting}; see `control-plane local status` and {}",
                 place.0.join("logs")
-            );
+            )));
         }
+        progress.report(Code::ComponentNotReady, &waiting);
     }
 }
 
-/// A program that has ended again and again since `former`.
-fn hopeless<'a>(picture: &'a Picture, former: &Picture) -> Option<(u8, &'a str)> {
+/// Names the next startup stage of the first controller that is not ready.
+fn pending(status: &Picture) -> String {
+    let stage = status.controllers.iter().find_map(|controller| {
+        let stage = match controller.programs.iter().find(|program| !program.is_ready) {
+            Some(program) => program.name.as_str(),
+            None if controller.programs.is_empty() => "certificates and configuration",
+            None if !controller.has_rights => "RBAC setup",
+            None => return None,
+        };
+        let error = controller.trouble.as_ref().map(|error| format!(": {error}")).unwrap_or_default();
+        Some(format!("{stage} on controller {}{error}", controller.number))
+    });
+    stage.unwrap_or_else(|| "the supervisor to start".into())
+}
+
+/// Finds a component that has been crash-looping since `previous`.
+fn crash_looping<'a>(status: &'a Picture, previous: &Picture) -> Option<(u8, &'a str)> {
     let before = |number: u8, name: &str| {
-        let known = former.programs().find(|(of, program)| *of == number && program.name == name);
+        let known = previous.programs().find(|(of, program)| *of == number && program.name == name);
         known.map_or(0, |(_, program)| program.restarts)
     };
-    let (number, program) = picture
-        .programs()
-        .find(|(number, program)| !program.is_ready && program.restarts >= before(*number, &program.name) + HOPELESS)?;
+    let (number, program) = status.programs().find(|(number, program)| {
+        !program.is_ready && program.restarts >= before(*number, &program.name) + CRASH_LOOP_RESTARTS
+    })?;
     Some((number, &program.name))
 }
 
-/// Makes the kubeconfig of an administrator, whose certificate is renewed with a new key in the last quarter of its year.
+/// Writes the admin kubeconfig. Its one-year certificate is reissued with a new key in its last quarter.
 pub fn write_kubeconfig(place: &Place) -> Result<()> {
     let setting = place.setting()?;
-    let (name, cluster) = named(&setting)?;
+    let (name, cluster) = load_cluster(&setting)?;
     let authority = Authority::load(&Trust::Kubernetes.files(&place.vault()))?;
     let leaf = administrator("local", cluster.key_type.into());
     issue::run(&place.0, &[leaf], &authority, None, Timestamp::now())?;
@@ -149,94 +187,107 @@ pub fn write_kubeconfig(place: &Place) -> Result<()> {
     Ok(e2d_pki::write_file(&place.kubeconfig(), text.as_bytes(), 0o600, None)?)
 }
 
-/// Has the machine of a controller die with its disk, as a cloud may have it; another one takes its place.
+/// Kills a controller and deletes its disk, like an instance termination. The supervisor replaces it.
 pub fn kill(place: &Place, number: u8) -> Result<()> {
     let setting = place.setting()?;
     if !(1..=setting.controllers).contains(&number) {
-        bail!("there is no controller {number}: there are {}", setting.controllers);
+        let message = format!("controller {number} does not exist; the cluster size is {}", setting.controllers);
+        bail!(Code::ControllerNotFound.error(message));
     }
-    if !is_running(place)? {
-        bail!("the control plane does not run: start it with `control-plane local up`");
-    }
-    let death = place.death(number);
-    fs_err::File::create(&death)?;
-    wait(GONE_WITHIN, "the machine to be gone", || Ok(!death.exists()))
+    require_running(place)?;
+    let kill_request = place.death(number);
+    fs_err::File::create(&kill_request)?;
+    wait_until_stopped(&format!("controller {number}"), || Ok(!kill_request.exists()))
 }
 
-/// Has e2d gather everything in one archive, and ends all machines with their disks.
+/// Saves a final snapshot, stops all controllers and deletes their disks.
 pub fn pause(place: &Place) -> Result<()> {
     place.setting()?;
-    if !is_running(place)? {
-        bail!("the control plane does not run");
-    }
-    // Who comes while the others are paused would have them go on.
+    require_running(place)?;
+    // A controller that starts during the pause would resume the cluster.
     wait_until_ready(place)?;
-    tell_e2d(place, &["pause", "--yes"])?;
-    end(place, Order::Gone)
+    pause_etcd(place)?;
+    stop(place, Order::Gone)?;
+    output::note("control plane is paused; start it again with `control-plane local resume`");
+    Ok(())
 }
 
-/// Ends all machines. Where everything is in an archive then, their disks go too, and the next start may be with others; else the disks are kept for
-/// it. Returns whether they are.
+/// Stops all controllers, and returns whether their disks were kept.
+///
+/// The disks are deleted only after a final snapshot. The next start may then use a different number of controllers.
 pub fn down(place: &Place) -> Result<bool> {
-    let picture: Picture = place.read(PICTURE)?.unwrap_or_default();
+    let status: Picture = place.read(PICTURE)?.unwrap_or_default();
     let has_e2d =
         |one: &ControllerPicture| one.programs.iter().any(|program| program.name == "e2d" && program.is_ready);
-    // Who comes while the others are paused would have them go on.
-    let may_pause = is_running(place)? && !picture.controllers.is_empty() && picture.controllers.iter().all(has_e2d);
-    let is_paused = may_pause && tell_e2d(place, &["pause", "--yes"]).is_ok();
-    end(place, if is_paused { Order::Gone } else { Order::Off })?;
+    // A controller that starts during the pause would resume the cluster.
+    let may_pause = is_running(place)? && !status.controllers.is_empty() && status.controllers.iter().all(has_e2d);
+    let is_paused = may_pause && pause_etcd(place).is_ok();
+    stop(place, if is_paused { Order::Gone } else { Order::Off })?;
     Ok(place.has_disks())
 }
 
-/// Tells the e2d of the first controller something.
-fn tell_e2d(place: &Place, arguments: &[&str]) -> Result<()> {
+fn pause_etcd(place: &Place) -> Result<()> {
+    output::note(&format!("{}: waiting for e2d to save the final snapshot", Code::EtcdPausing));
+    run_e2d(place, &["pause", "--yes"])
+}
+
+/// Runs an `e2d` command against the first controller.
+fn run_e2d(place: &Place, arguments: &[&str]) -> Result<()> {
     let data = place.disk(1).join("var/lib/etcd/data");
     let mut e2d = Command::new("timeout");
-    e2d.arg(TOLD_WITHIN.as_secs().to_string()).arg(find_one(&place.setting()?.programs, "e2d")?);
+    e2d.arg(COMMAND_TIMEOUT.as_secs().to_string()).arg(find_binary(&place.setting()?.programs, "e2d")?);
     let output = e2d.args(arguments).args(["--data-dir", data.as_str()]).stdin(Stdio::null()).output()?;
     if !output.status.success() {
-        bail!("`e2d {}` failed: {}", arguments.join(" "), String::from_utf8_lossy(&output.stderr).trim());
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let message = format!("`e2d {}` failed ({}): {}", arguments.join(" "), output.status, stderr.trim());
+        bail!(Code::E2dCommandFailed.error(message));
     }
     Ok(())
 }
 
-/// Ends all machines, and with `Order::Gone` their disks.
-fn end(place: &Place, order: Order) -> Result<()> {
+/// Stops all controllers. `Order::Gone` also deletes their disks.
+fn stop(place: &Place, desired: Order) -> Result<()> {
     place.setting()?;
-    place.write(ORDER, &order)?;
+    place.write(ORDER, &desired)?;
     let disks = place.disks();
-    wait(GONE_WITHIN, "all machines to be gone", || Ok(!is_running(place)? && !is_used(&disks)))?;
-    // Those of a supervisor that died are still there.
-    if order == Order::Gone && disks.exists() { Ok(fs_err::remove_dir_all(disks)?) } else { Ok(()) }
+    wait_until_stopped("all controllers", || Ok(!is_running(place)? && !is_used(&disks)))?;
+    // A supervisor that crashed leaves the disks behind.
+    if desired == Order::Gone && disks.exists() { Ok(fs_err::remove_dir_all(disks)?) } else { Ok(()) }
 }
 
-/// Whether one of the programs runs that was told of something in a folder.
-fn is_used(folder: &Utf8Path) -> bool {
-    let folder = format!("{folder}/");
-    let names_it = |file: PathBuf| {
-        std::fs::read(file).is_ok_and(|text| text.windows(folder.len()).any(|part| part == folder.as_bytes()))
+/// Whether a running component has a path under `directory` in its arguments or environment.
+fn is_used(directory: &Utf8Path) -> bool {
+    let directory = format!("{directory}/");
+    let mentions_directory = |file: PathBuf| {
+        std::fs::read(file).is_ok_and(|text| text.windows(directory.len()).any(|part| part == directory.as_bytes()))
     };
     let is_ours = |process: &Path| {
         let program = std::fs::read_link(process.join("exe")).unwrap_or_default();
         program.file_name().is_some_and(|name| PROGRAMS.iter().chain(&["etcd"]).any(|known| name == *known))
     };
     let mut processes = std::fs::read_dir("/proc").into_iter().flatten().flatten().map(|entry| entry.path());
-    processes.any(|one| is_ours(&one) && (names_it(one.join("cmdline")) || names_it(one.join("environ"))))
+    processes.any(|one| {
+        is_ours(&one) && (mentions_directory(one.join("cmdline")) || mentions_directory(one.join("environ")))
+    })
 }
 
-/// Ends everything, and deletes it.
+/// Stops all controllers and deletes the state directory.
 pub fn delete(place: &Place) -> Result<()> {
-    end(place, Order::Gone)?;
+    stop(place, Order::Gone)?;
     Ok(fs_err::remove_dir_all(&place.0)?)
 }
 
-fn wait(within: Duration, what: &str, is_so: impl Fn() -> Result<bool>) -> Result<()> {
-    let begun = Instant::now();
-    while !is_so()? {
-        if begun.elapsed() > within {
-            bail!("gave up waiting for {what} after {within:?}");
+fn wait_until_stopped(what: &str, is_stopped: impl Fn() -> Result<bool>) -> Result<()> {
+    let mut progress = Progress::start();
+    let waiting = format!("waiting for {what} to stop");
+    loop {
+        progress.report(Code::ControllersStopping, &waiting);
+        if is_stopped()? {
+            return Ok(());
+        }
+        if progress.elapsed() > STOP_TIMEOUT {
+            bail!(Code::ControllersStopping.error(format!("timed out after {STOP_TIMEOUT:?} {waiting}")));
         }
         std::thread::sleep(TICK);
     }
-    Ok(())
 }

@@ -1,12 +1,13 @@
-//! One controller of a local control plane: a disk, and programs that are kept running on it.
+//! One local controller: a directory as its disk, and supervised components.
 //!
-//! It lives on a thread of its own, which is inside the controller's network namespace where there is one: its programs and its questions to them are
-//! so too.
+//! It runs on its own thread. That thread enters the controller's network namespace, if there is one, so child
+//! processes and readiness probes run there too.
 
 use super::place::{ControllerPicture, Order, Place};
 use super::proxy::Serving;
 use super::unit::Unit;
 use crate::boot::{Boot, Step};
+use crate::code::Code;
 use crate::controller::{Controller, FOLDER};
 use crate::tree::Owners;
 use anyhow::{Context, Result};
@@ -67,7 +68,7 @@ impl Machine {
                     self.lose_disk()
                 }
             };
-            self.tell(&running, outcome.err().map(|error| format!("{error:#}")), &pictures);
+            self.tell(&running, outcome.err().map(|error| format!("{}: {error:#}", Code::of(&error))), &pictures);
             tokio::time::sleep(TICK).await;
         }
     }
@@ -102,7 +103,7 @@ impl Machine {
         let root = &self.controller.root;
         let boot = Boot { controller: &self.controller, root, owners: &Everybody };
         for step in steps {
-            boot.apply(*step, Timestamp::now()).await?;
+            boot.run(*step, Timestamp::now()).await?;
         }
         Ok(())
     }

@@ -1,5 +1,6 @@
-//! The folder of a local control plane: what it was told, what it keeps, and how it is.
+//! The state directory of a local control plane: its layout, options, desired state and status.
 
+use crate::code::Code;
 use anyhow::Context;
 use camino::Utf8PathBuf;
 use serde::de::DeserializeOwned;
@@ -152,7 +153,10 @@ impl Place {
     ///
     /// There is none, or it cannot be read.
     pub fn setting(&self) -> anyhow::Result<Setting> {
-        self.read(SETTING)?.with_context(|| format!("there is no control plane in {}", self.0))
+        self.read(SETTING)?.with_context(|| {
+            let message = format!("no local control plane in {}; create one with `control-plane local up`", self.0);
+            Code::LocalClusterNotFound.error(message)
+        })
     }
 
     /// Reads one of the small files. `None`: there is none.

@@ -1,4 +1,4 @@
-//! The way in from this machine: a port on loopback whose connections go to a controller that serves.
+//! A TCP load balancer from a loopback port to the ready API servers.
 
 use e2d_netns::{Door, NetworkError};
 use std::collections::BTreeMap;
@@ -10,15 +10,15 @@ use std::time::Duration;
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 
-/// How long a controller may take to accept a connection: all of them are on this machine.
-const PATIENCE: Duration = Duration::from_millis(200);
+/// Short, because all controllers are on this machine.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(200);
 
 /// The API servers that are ready, by the number of their controller.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Serving(Arc<Mutex<BTreeMap<u8, SocketAddr>>>);
 
 impl Serving {
-    /// Says whether the API server of a controller is ready.
+    /// Adds a controller's API server, or removes it with `None`.
     pub(super) fn set(&self, number: u8, address: Option<SocketAddr>) {
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         match address {
@@ -32,27 +32,27 @@ impl Serving {
     }
 }
 
-/// Opens the way through `door` on a thread of its own, which lives as long as the process.
+/// Starts the proxy on a thread that lives as long as the process.
 ///
-/// The port is taken outside, and everything that the thread connects to is inside.
-pub(super) fn open(port: u16, door: Door, serving: Serving) -> io::Result<JoinHandle<Result<(), NetworkError>>> {
+/// It listens in the caller's network namespace and connects from `namespace`.
+pub(super) fn open(port: u16, namespace: Door, serving: Serving) -> io::Result<JoinHandle<Result<(), NetworkError>>> {
     let listener = std::net::TcpListener::bind(("127.0.0.1", port))?;
     listener.set_nonblocking(true)?;
-    std::thread::Builder::new().name("gate".into()).spawn(move || {
-        door.enter()?;
+    std::thread::Builder::new().name("proxy".into()).spawn(move || {
+        namespace.enter()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         if let Ok(runtime) = runtime {
             runtime.block_on(async {
                 let Ok(listener) = TcpListener::from_std(listener) else { return };
-                let mut turn = 0;
+                let mut sequence = 0;
                 loop {
                     let Ok((client, _)) = listener.accept().await else {
-                        // Such as too many open files: some of them may be closed meanwhile.
-                        tokio::time::sleep(PATIENCE).await;
+                        // Errors such as too many open files are transient.
+                        tokio::time::sleep(CONNECT_TIMEOUT).await;
                         continue;
                     };
-                    turn += 1;
-                    tokio::spawn(pass(client, serving.all(), turn));
+                    sequence += 1;
+                    tokio::spawn(forward(client, serving.all(), sequence));
                 }
             });
         }
@@ -60,13 +60,13 @@ pub(super) fn open(port: u16, door: Door, serving: Serving) -> io::Result<JoinHa
     })
 }
 
-/// Connects a client with one of the servers, each in its turn, or with the next that takes it.
-async fn pass(mut client: TcpStream, mut servers: Vec<SocketAddr>, turn: usize) {
-    let first = turn % servers.len().max(1);
+/// Forwards a connection round-robin, skipping servers that do not accept it.
+async fn forward(mut client: TcpStream, mut servers: Vec<SocketAddr>, sequence: usize) {
+    let first = sequence % servers.len().max(1);
     servers.rotate_left(first);
     for address in servers {
-        if let Ok(Ok(mut server)) = tokio::time::timeout(PATIENCE, TcpStream::connect(address)).await {
-            // Either side may end it, in whatever way.
+        if let Ok(Ok(mut server)) = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
+            // A reset by either side is a normal end.
             let _ = copy_bidirectional(&mut client, &mut server).await;
             return;
         }

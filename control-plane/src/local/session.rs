@@ -1,4 +1,4 @@
-//! The processes of a session: a program, and all that it started which did not leave.
+//! Finds and signals all processes in a component's session.
 
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getsid};

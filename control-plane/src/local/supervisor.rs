@@ -1,9 +1,10 @@
-//! The supervisor of a local control plane: one process for all of its controllers, for as long as they are wanted.
+//! The background process that runs all controllers of a local control plane.
 
 use super::machine::Machine;
 use super::place::{ControllerPicture, ORDER, Order, PICTURE, Picture, Place, Setting};
 use super::proxy::{self, Serving};
 use crate::cluster::{self, Cluster, ClusterFile};
+use crate::code::Code;
 use crate::controller::{Controller, SharedSecrets};
 use crate::machine::Machine as Identity;
 use anyhow::{Context, Result, bail};
@@ -16,30 +17,30 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// What a controller cannot do without.
+/// The binaries that every local controller needs.
 pub(super) const PROGRAMS: [&str; 4] = ["e2d", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
-/// How often orders are read and the picture is written.
+/// Interval for reading the desired state and writing the status.
 const TICK: Duration = Duration::from_millis(200);
 /// The port of the API server on each controller.
 const API_PORT: u16 = 6443;
 
-/// Looks after the control plane in `place` until it is gone.
+/// Supervises the control plane in `place` until it is stopped.
 ///
 /// # Errors
 ///
-/// Another process does so already, a program is missing, or there can be no such machines.
+/// Another supervisor is running, a binary is missing, or network setup failed.
 pub fn run(place: &Place) -> Result<()> {
     let lock = fs_err::File::create(place.lock())?;
     if lock.file().try_lock().is_err() {
-        bail!("another process looks after {} already", place.0);
+        bail!(Code::LocalClusterAlreadyRunning.error(format!("another supervisor is running in {}", place.0)));
     }
     let setting = place.setting()?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let (name, mut cluster) = named(&setting)?;
-    // AWS knows none of these machines.
+    let (name, mut cluster) = load_cluster(&setting)?;
+    // Local controllers have no AWS identity.
     cluster.enable_iam_authenticator = false;
     if setting.controllers == 1 {
-        // Nobody listens in its place.
+        // There is no proxy in front of a single controller.
         cluster.api_port = setting.port;
     }
     let vault = Folder(place.vault());
@@ -47,8 +48,8 @@ pub fn run(place: &Place) -> Result<()> {
     runtime.block_on(secrets::complete(&vault, owner, Timestamp::now()))?;
     let secrets = runtime.block_on(SharedSecrets::read(&vault))?;
     let programs = find(&setting.programs)?;
-    let folders = setting.programs.iter().map(|folder| folder.as_str().to_owned());
-    let path = folders.chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
+    let directories = setting.programs.iter().map(|directory| directory.as_str().to_owned());
+    let path = directories.chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
     let network = if setting.controllers > 1 { Some(Network::new(setting.controllers)?) } else { None };
     let addresses: Vec<IpAddr> = match &network {
         Some(network) => (1..=setting.controllers).map(|number| network.node(number).address().into()).collect(),
@@ -57,10 +58,10 @@ pub fn run(place: &Place) -> Result<()> {
     let serving = Serving::default();
     if let Some(network) = &network {
         proxy::open(setting.port, network.node(Network::HUB).door()?, serving.clone())
-            .with_context(|| format!("cannot listen on port {}", setting.port))?;
+            .with_context(|| Code::LocalNetworkFailed.error(format!("cannot listen on port {}", setting.port)))?;
     }
-    let (orders, order) = watch::channel(Order::Up);
-    let mut pictures = Vec::new();
+    let (requests, desired) = watch::channel(Order::Up);
+    let mut statuses = Vec::new();
     for (number, address) in (1..).zip(&addresses) {
         let controller = Controller {
             name: name.clone(),
@@ -90,43 +91,43 @@ pub fn run(place: &Place) -> Result<()> {
             path: path.clone(),
             serving: serving.clone(),
         };
-        let door = network.as_ref().map(|network| network.node(number).door()).transpose()?;
-        pictures.push(start(machine, door, order.clone())?);
+        let namespace = network.as_ref().map(|network| network.node(number).door()).transpose()?;
+        statuses.push(start(machine, namespace, desired.clone())?);
     }
-    runtime.block_on(watch(place, &orders, &pictures))
+    runtime.block_on(watch(place, &requests, &statuses))
 }
 
-/// Passes orders on and writes down how things are, until nothing is left of what is not wanted.
+/// Relays the desired state to the controllers and publishes their status, until they have stopped on request.
 async fn watch(
     place: &Place,
-    orders: &watch::Sender<Order>,
-    pictures: &[watch::Receiver<ControllerPicture>],
+    requests: &watch::Sender<Order>,
+    statuses: &[watch::Receiver<ControllerPicture>],
 ) -> Result<()> {
-    let mut former = None;
+    let mut previous = None;
     loop {
-        if let Some(dead) = pictures.iter().position(|picture| picture.has_changed().is_err()) {
-            bail!("nobody looks after controller {} any more", dead + 1);
+        if let Some(dead) = statuses.iter().position(|status| status.has_changed().is_err()) {
+            bail!(Code::LocalSupervisorFailed.error(format!("the thread of controller {} exited", dead + 1)));
         }
-        let order = place.read(ORDER)?.unwrap_or(Order::Up);
-        orders.send_if_modified(|current| std::mem::replace(current, order) != order);
-        let picture = Picture { controllers: pictures.iter().map(|picture| picture.borrow().clone()).collect() };
-        let is_over = picture.controllers.iter().all(|controller| controller.programs.is_empty());
-        if former.as_ref() != Some(&picture) {
-            place.write(PICTURE, &picture)?;
+        let desired = place.read(ORDER)?.unwrap_or(Order::Up);
+        requests.send_if_modified(|current| std::mem::replace(current, desired) != desired);
+        let status = Picture { controllers: statuses.iter().map(|status| status.borrow().clone()).collect() };
+        let is_stopped = status.controllers.iter().all(|controller| controller.programs.is_empty());
+        if previous.as_ref() != Some(&status) {
+            place.write(PICTURE, &status)?;
         }
-        for controller in picture.controllers.iter().filter(|controller| controller.programs.is_empty()) {
-            let death = place.death(controller.number);
-            if death.exists() && !place.disk(controller.number).exists() {
-                fs_err::remove_file(death)?;
+        for controller in status.controllers.iter().filter(|controller| controller.programs.is_empty()) {
+            let kill_request = place.death(controller.number);
+            if kill_request.exists() && !place.disk(controller.number).exists() {
+                fs_err::remove_file(kill_request)?;
             }
         }
-        former = Some(picture);
-        let is_as_wanted = match order {
+        previous = Some(status);
+        let is_as_wanted = match desired {
             Order::Up => false,
             Order::Off => true,
-            Order::Gone => (1..).zip(pictures).all(|(number, _)| !place.disk(number).exists()),
+            Order::Gone => (1..).zip(statuses).all(|(number, _)| !place.disk(number).exists()),
         };
-        if is_over && is_as_wanted {
+        if is_stopped && is_as_wanted {
             return Ok(());
         }
         tokio::time::sleep(TICK).await;
@@ -136,25 +137,25 @@ async fn watch(
 /// Starts the thread of a controller.
 fn start(
     machine: Machine,
-    door: Option<Door>,
-    order: watch::Receiver<Order>,
+    namespace: Option<Door>,
+    desired: watch::Receiver<Order>,
 ) -> Result<watch::Receiver<ControllerPicture>> {
     let (number, address) = (machine.number, machine.controller.machine.address);
     let nothing = ControllerPicture { number, address, trouble: None, has_rights: false, programs: Vec::new() };
-    let (pictures, picture) = watch::channel(nothing);
+    let (statuses, status) = watch::channel(nothing);
     std::thread::Builder::new().name(format!("controller-{number}")).spawn(move || -> Result<()> {
-        if let Some(door) = door {
-            door.enter()?;
+        if let Some(namespace) = namespace {
+            namespace.enter()?;
         }
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        runtime.block_on(machine.tend(order, pictures));
+        runtime.block_on(machine.tend(desired, statuses));
         Ok(())
     })?;
-    Ok(picture)
+    Ok(status)
 }
 
-/// The cluster and its name.
-pub(super) fn named(setting: &Setting) -> Result<(String, Cluster)> {
+/// Loads the name and configuration of the first cluster.
+pub(super) fn load_cluster(setting: &Setting) -> Result<(String, Cluster)> {
     let file = match &setting.file {
         Some(path) => cluster::read(path)?,
         None => ClusterFile::local(API_PORT),
@@ -163,23 +164,25 @@ pub(super) fn named(setting: &Setting) -> Result<(String, Cluster)> {
     Ok((file.name(&cluster).context("the cluster has no name")?, cluster))
 }
 
-/// Where each program is.
-fn find(folders: &[Utf8PathBuf]) -> Result<Vec<(&'static str, Utf8PathBuf)>> {
-    PROGRAMS.into_iter().map(|name| Ok((name, find_one(folders, name)?))).collect()
+/// Locates all required binaries.
+fn find(directories: &[Utf8PathBuf]) -> Result<Vec<(&'static str, Utf8PathBuf)>> {
+    PROGRAMS.into_iter().map(|name| Ok((name, find_binary(directories, name)?))).collect()
 }
 
-/// Where a program is: in the first of these folders that has it, else in `PATH`.
-pub(super) fn find_one(folders: &[Utf8PathBuf], name: &str) -> Result<Utf8PathBuf> {
+/// Locates a binary in `directories`, then in `PATH`.
+pub(super) fn find_binary(directories: &[Utf8PathBuf], name: &str) -> Result<Utf8PathBuf> {
     let path = std::env::var("PATH").unwrap_or_default();
-    let places = folders.iter().map(Utf8PathBuf::as_path).chain(path.split(':').map(Utf8Path::new));
-    let found = places.map(|folder| folder.join(name)).find(|program| program.is_file());
-    found.with_context(|| format!("{name} is neither in a folder of --programs nor in PATH"))
+    let places = directories.iter().map(Utf8PathBuf::as_path).chain(path.split(':').map(Utf8Path::new));
+    let found = places.map(|directory| directory.join(name)).find(|program| program.is_file());
+    found.with_context(|| Code::ComponentBinaryNotFound.error(format!("{name} not found in --programs or PATH")))
 }
 
-/// The address by which this machine reaches others: an API server does not announce a loopback address.
+/// Returns the source address of the default route. An API server refuses to advertise a loopback address.
 fn own_address() -> Result<IpAddr> {
     let socket = std::net::UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0))?;
-    // Nothing is sent: the system only looks for the way there. The address is one of those for documentation.
-    socket.connect((Ipv4Addr::new(192, 0, 2, 1), 9)).context("this machine has no address but loopback")?;
+    // Connecting a UDP socket only looks up the route and sends nothing. The address is reserved for documentation.
+    socket
+        .connect((Ipv4Addr::new(192, 0, 2, 1), 9))
+        .context(Code::LocalNetworkFailed.error("no default route; the API server needs a non-loopback address"))?;
     Ok(socket.local_addr()?.ip())
 }

@@ -1,4 +1,4 @@
-//! One program of a controller as systemd would keep it: started, asked whether it is ready, started again when it ends.
+//! Supervises one component as systemd would: starts it, probes its readiness and restarts it when it exits.
 
 use super::place::ProgramPicture;
 use super::session;

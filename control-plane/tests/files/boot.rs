@@ -1,8 +1,9 @@
-//! Boot into a folder: interrupted anywhere, repeated, and on a machine that somebody has changed.
+//! Boot into a directory: idempotence, drift repair, key ownership and CA checks.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane::boot::{Boot, Cause, Step};
 use control_plane::cluster::ClusterFile;
+use control_plane::code::Code;
 use control_plane::controller::{Controller, SharedSecrets};
 use control_plane::machine::Machine;
 use control_plane::tree::Owners;
@@ -173,7 +174,8 @@ async fn another_clusters_secrets_are_refused() {
     let before = files(&bench.root());
     bench.controller.secrets = other.controller.secrets;
     let error = bench.apply(Step::Secrets).await.unwrap_err();
-    assert!(error.to_string().contains("etcd/pki/ca.crt is the certificate of another authority"), "{error}");
+    assert_eq!(error.code(), Code::ClusterCaMismatch);
+    assert!(error.to_string().contains("etcd/pki/ca.crt"), "{error}");
     assert_eq!(files(&bench.root()), before);
 }
 
@@ -201,5 +203,6 @@ async fn a_missing_secret_is_named() {
     let vault = bench.folder.join("vault");
     std::fs::remove_file(vault.join("pki/ca.key")).unwrap();
     let error = SharedSecrets::read(&Folder(vault)).await.unwrap_err();
-    assert_eq!(error.to_string(), "the vault has no pki/ca.key");
+    assert_eq!(error.code(), Code::SecretNotFound);
+    assert!(error.to_string().contains("pki/ca.key"), "{error}");
 }

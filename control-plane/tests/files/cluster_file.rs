@@ -1,4 +1,4 @@
-//! The cluster file as people write it, with their mistakes.
+//! Parsing, validation and Pulumi conversion of the cluster file.
 
 use camino::Utf8PathBuf;
 use control_plane::cluster::{self, ClusterFile};
@@ -92,43 +92,43 @@ fn mistakes_are_named() {
         ("clusters: []".into(), "`clusters` is empty"),
         (
             cluster("  service_cdir: 10.0.0.0/16\n"),
-            "line 4 (service_cdir): `service_cdir` is not known; `service_cidr` was perhaps meant",
+            "line 4 (service_cdir): unknown field `service_cdir`; did you mean `service_cidr`?",
         ),
         (
             cluster("  cgroup_driver: sytemd\n"),
-            "line 4 (cgroup_driver): `sytemd` is not known; `systemd` was perhaps meant",
+            "line 4 (cgroup_driver): unknown value `sytemd`; did you mean `systemd`?",
         ),
         (GOOD.replace("/16", "/33"), "line 3 (service_cidr): invalid IP address syntax"),
-        (GOOD.replace("10.96.0.0/16", "10.96.0.7/16"), "10.96.0.0/16 was perhaps meant"),
+        (GOOD.replace("10.96.0.0/16", "10.96.0.7/16"), "did you mean 10.96.0.0/16?"),
         (GOOD.replace("/16", "/8"), "must be between /12 and /26"),
         (GOOD.replace("/16", "/30"), "must be between /12 and /26"),
-        (cluster("  coredns_clusterip_index: 1\n"), "one of its first two addresses"),
-        (cluster("  coredns_clusterip_index: 70000\n"), "outside of 10.96.0.0/16"),
-        (GOOD.replace("prod", "Prod"), "no DNS label"),
-        (cluster("  cluster_domain: prod thunder\n"), "cluster_domain \"prod thunder\" is no DNS name"),
-        (format!("{GOOD}tag_namespace: a_b\n"), "tag_namespace \"a_b\" is no DNS name"),
-        (format!("{GOOD}public_base_domain: example..com\nsysenv: prod\n"), "the name of its API"),
-        (format!("{GOOD}sysenv: Prod\n"), "the environment's name \"Prod\" is no DNS label"),
+        (cluster("  coredns_clusterip_index: 1\n"), "coredns_clusterip_index 1 must be at least 2"),
+        (cluster("  coredns_clusterip_index: 70000\n"), "within 10.96.0.0/16"),
+        (GOOD.replace("prod", "Prod"), "name \"Prod\" must be a DNS label"),
+        (cluster("  cluster_domain: prod thunder\n"), "cluster_domain \"prod thunder\" must be a DNS name"),
+        (format!("{GOOD}tag_namespace: a_b\n"), "tag_namespace \"a_b\" must be a DNS name"),
+        (format!("{GOOD}public_base_domain: example..com\nsysenv: prod\n"), "API endpoint"),
+        (format!("{GOOD}sysenv: Prod\n"), "environment name \"Prod\" must be a DNS label"),
         (format!("{GOOD}e2d_snapshot_retention_time: 400\n"), "between 1 and 365 days"),
-        (GOOD.replace("prod", &"p".repeat(30)), "its name has 30 characters, and 29 are allowed"),
-        (GOOD.replace("- name: prod\n ", "-"), "it has no `name`"),
-        (cluster("- name: prod\n  service_cidr: 10.97.0.0/16\n"), "two clusters have this name"),
+        (GOOD.replace("prod", &"p".repeat(30)), "name has 30 characters; the maximum is 29"),
+        (GOOD.replace("- name: prod\n ", "-"), "`name` is required"),
+        (cluster("- name: prod\n  service_cidr: 10.97.0.0/16\n"), "duplicate cluster name"),
         (cluster("- name: other\n  service_cidr: 10.96.128.0/17\n"), "overlap"),
-        ("config:\n  k8s-controler:clusters: []\n".into(), "known neither today nor of old"),
+        ("config:\n  k8s-controler:clusters: []\n".into(), "unknown key `k8s-controler:clusters`"),
         (
             "config:\n  k8s-controllers:clusters: [{name: prod, service_cidr: 10.0.0.0/16}]\n".into(),
-            "`k8s-controllers:public_base_domain` is missing",
+            "`k8s-controllers:public_base_domain` is not set",
         ),
-        ("tag_namespace: oh\nconfig: {}\n".into(), "`tag_namespace` stands beside `config`"),
-        (cluster("  docker_registry_cache: ftp://cache\n"), "is no URL of http or https"),
-        (cluster("  service_account_issuers: ['own:issuer']\n"), "the issuer \"own:issuer\""),
-        (cluster("  wombat: 1\n"), "line 4 (wombat): `wombat` is not known; known are name, service_cidr"),
+        ("tag_namespace: oh\nconfig: {}\n".into(), "unexpected top-level key `tag_namespace`"),
+        (cluster("  docker_registry_cache: ftp://cache\n"), "must be an http or https URL"),
+        (cluster("  service_account_issuers: ['own:issuer']\n"), "service_account_issuers entry \"own:issuer\""),
+        (cluster("  wombat: 1\n"), "line 4 (wombat): unknown field `wombat`; expected one of: name, service_cidr"),
         (
             "config:\n  k8s-controllers:clusters: [{service_cidr: 10.0.0.0/16, instance_typ: x}]\n".into(),
-            "file: `instance_typ` is not known; `instance_type` was perhaps meant",
+            "clusters.yaml: unknown field `instance_typ`; did you mean `instance_type`?",
         ),
-        ("x".repeat(2 << 20), "more than 1048576 bytes"),
-        ("clusters: [".into(), "clusters.yaml is not a cluster file"),
+        ("x".repeat(2 << 20), "larger than 1048576 bytes"),
+        ("clusters: [".into(), "cannot parse clusters.yaml"),
     ];
     for (text, expected) in cases {
         let error = read(&text).unwrap_err();

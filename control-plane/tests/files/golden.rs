@@ -1,4 +1,4 @@
-//! Every file that a controller gets, but for certificates and their keys, as it is written.
+//! Snapshot of every generated controller file, except certificates and their keys.
 
 use control_plane::cluster;
 use control_plane::controller::{Controller, SharedSecrets};

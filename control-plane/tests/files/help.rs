@@ -1,4 +1,4 @@
-//! What the program says about itself.
+//! Snapshot of every command's help.
 
 use clap::{Command, CommandFactory as _};
 use control_plane::cli::Cli;

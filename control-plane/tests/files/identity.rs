@@ -1,4 +1,4 @@
-//! A machine that asks AWS who it is.
+//! Boot with the machine's identity from a mock EC2 instance metadata service.
 
 use camino::Utf8Path;
 use std::io::{BufRead, BufReader, Write};
@@ -86,6 +86,7 @@ fn a_document_that_is_no_identity_is_refused() {
     let folder = Utf8Path::from_path(folder.path()).unwrap();
     let booted = boot(folder, serve("<html>proxy</html>"));
     let said = String::from_utf8_lossy(&booted.stderr).into_owned();
-    assert!(!booted.status.success() && said.contains("something that is no identity"), "{said}");
+    assert!(!booted.status.success() && said.contains("InstanceIdentityUnavailable"), "{said}");
+    assert!(said.contains("invalid identity document"), "{said}");
     assert!(!folder.join("disk").exists());
 }

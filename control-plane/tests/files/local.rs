@@ -1,8 +1,9 @@
-//! The folder of a control plane on this machine.
+//! Safety checks on the state directory of a local control plane.
 
 use camino::Utf8Path;
+use control_plane::code::Code;
+use control_plane::local::commands;
 use control_plane::local::place::{Place, Setting};
-use control_plane::local::verbs;
 
 /// S22: a folder that holds something else is neither taken for a control plane nor deleted.
 #[test]
@@ -12,10 +13,10 @@ fn folders_of_others_are_left_alone() {
     std::fs::write(&letter, "dear").unwrap();
     let place = Place(Utf8Path::from_path(folder.path()).unwrap().to_owned());
     let setting = Setting { controllers: 1, port: 6443, programs: Vec::new(), file: None };
-    let refused = verbs::up(&place, Some(&setting)).unwrap_err().to_string();
-    assert!(refused.ends_with("a control plane takes a folder of its own"), "{refused}");
-    for refused in [verbs::up(&place, None), verbs::down(&place).map(drop), verbs::delete(&place)] {
-        assert!(refused.unwrap_err().to_string().starts_with("there is no control plane in "));
+    let refused = commands::up(&place, Some(&setting)).unwrap_err();
+    assert_eq!(Code::of(&refused), Code::StateDirectoryNotEmpty, "{refused}");
+    for refused in [commands::up(&place, None), commands::down(&place).map(drop), commands::delete(&place)] {
+        assert_eq!(Code::of(&refused.unwrap_err()), Code::LocalClusterNotFound);
     }
     assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 1);
     assert_eq!(std::fs::read_to_string(letter).unwrap(), "dear");

@@ -1,4 +1,4 @@
-//! The files that go into a controller, and those that come out.
+//! Tests of the cluster file, generated files and commands that need no running control plane.
 
 #[cfg(test)]
 mod boot;

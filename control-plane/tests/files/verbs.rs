@@ -1,4 +1,4 @@
-//! The program as people call it, where it takes no machine of its own.
+//! Whole-process tests of the commands that need no systemd or running cluster.
 
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
@@ -23,7 +23,7 @@ fn a_cluster_file_is_judged() -> Result<()> {
     let call = |arguments: &str| control_plane(scratch.path(), arguments, &[]);
     let write = |text: &str| fs_err::write(scratch.path().join("clusters.yaml"), text);
     write("clusters: [{name: prod, service_cidr: 10.96.0.0/16}]")?;
-    ensure!(call("config check")? == (0, "prod: good\n".into(), String::new()));
+    ensure!(call("config check")? == (0, "prod: valid\n".into(), String::new()));
     let (code, shown, _) = call("config show")?;
     ensure!(code == 0 && shown.contains("api_port: 443"), "{shown}");
     write(&shown)?;
@@ -33,13 +33,15 @@ fn a_cluster_file_is_judged() -> Result<()> {
     for (verb, committed) in [
         ("config schema", include_str!("../../../docs/reference/clusters.schema.json")),
         ("config reference", include_str!("../../../docs/reference/clusters.md")),
+        ("generate cli", include_str!("../../../docs/reference/control-plane.md")),
     ] {
         ensure!(call(verb)?.1 == committed, "`{verb}` prints something else now: cargo xtask fix");
     }
 
     write("clusters: [{name: prod, service_cdir: 10.96.0.0/16}]")?;
     let (code, said, complained) = call("config check")?;
-    ensure!(code == 78 && said.is_empty() && complained.contains("`service_cidr` was perhaps meant"), "{complained}");
+    ensure!(code == 78 && said.is_empty() && complained.starts_with("error: InvalidClusterFile: "), "{complained}");
+    ensure!(complained.contains("did you mean `service_cidr`?"), "{complained}");
     scratch.passed(&LogGate::new())
 }
 
@@ -54,27 +56,35 @@ fn what_can_be_no_controller_is_refused() -> Result<()> {
     ensure!(control_plane(scratch.path(), "secrets vault", &[])?.0 == 0);
     let keys = fs_err::read_to_string(scratch.path().join("vault/pki/encryption.keys"))?;
     let good = (CLUSTERS, MACHINE, "10.1.2.3", keys.as_str());
+    let invalid = |detail| ["InvalidControllerConfig", detail];
     let cases = [
-        ((CLUSTERS, MACHINE, "10.1.2.3,10.1.2.4", keys.as_str()), "there are 2 controllers, and 1, 3 or 5 are allowed"),
-        ((CLUSTERS, MACHINE, "10.1.2.4", &keys), "10.1.2.3 is not among"),
-        ((CLUSTERS, &MACHINE.replace("n1", "Node_1"), "10.1.2.3", &keys), "\"Node_1\" is no name of a Node"),
-        ((CLUSTERS, &MACHINE.replace("zone: a", "zone: a b"), "10.1.2.3", &keys), "the zone \"a b\""),
-        ((&CLUSTERS.replace("key_type", "api_port: 2379, key_type"), MACHINE, "10.1.2.3", &keys), "api_port 2379"),
-        ((&CLUSTERS.replace("10.96.0.0/16", "fd00::/112"), MACHINE, "10.1.2.3", &keys), "of two kinds"),
-        ((&CLUSTERS.replace("10.96", "10.1"), MACHINE, "10.1.2.3", &keys), "holds the controller 10.1.2.3"),
-        ((CLUSTERS, &MACHINE.replace("zone", "labels: {a: b}, zone"), "10.1.2.3", &keys), "unknown field `labels`"),
-        ((CLUSTERS, MACHINE, "10.1.2.3", &keys.replace(' ', ":")), "line 1 of pki/encryption.keys"),
-        ((CLUSTERS, MACHINE, "10.1.2.3", &keys.repeat(2)), "line 2 of pki/encryption.keys"),
-        ((CLUSTERS, MACHINE, "10.1.2.3", ""), "line 1 of pki/encryption.keys"),
-        (good, ""),
+        ((CLUSTERS, MACHINE, "10.1.2.3,10.1.2.4", keys.as_str()), invalid("1, 3 or 5 addresses, got 2")),
+        ((CLUSTERS, MACHINE, "10.1.2.4", &keys), invalid("10.1.2.3 is not in --controllers")),
+        ((CLUSTERS, &MACHINE.replace("n1", "Node_1"), "10.1.2.3", &keys), invalid("node name \"Node_1\"")),
+        ((CLUSTERS, &MACHINE.replace("zone: a", "zone: a b"), "10.1.2.3", &keys), invalid("zone \"a b\"")),
+        (
+            (&CLUSTERS.replace("key_type", "api_port: 2379, key_type"), MACHINE, "10.1.2.3", &keys),
+            invalid("api_port 2379"),
+        ),
+        ((&CLUSTERS.replace("10.96.0.0/16", "fd00::/112"), MACHINE, "10.1.2.3", &keys), invalid("same IP family")),
+        ((&CLUSTERS.replace("10.96", "10.1"), MACHINE, "10.1.2.3", &keys), invalid("controller address 10.1.2.3")),
+        (
+            (CLUSTERS, &MACHINE.replace("zone", "labels: {a: b}, zone"), "10.1.2.3", &keys),
+            ["InvalidMachineFile", "unknown field `labels`"],
+        ),
+        ((CLUSTERS, MACHINE, "10.1.2.3", &keys.replace(' ', ":")), ["InvalidSecret", "line 1 of pki/encryption.keys"]),
+        ((CLUSTERS, MACHINE, "10.1.2.3", &keys.repeat(2)), ["InvalidSecret", "line 2 of pki/encryption.keys"]),
+        ((CLUSTERS, MACHINE, "10.1.2.3", ""), ["InvalidSecret", "line 1 of pki/encryption.keys"]),
+        (good, ["", ""]),
     ];
-    for ((clusters, machine, controllers, keys), expected) in cases {
+    for ((clusters, machine, controllers, keys), [reason, expected]) in cases {
         write("clusters.yaml", clusters)?;
         write("machine.yaml", machine)?;
         write("vault/pki/encryption.keys", keys)?;
         let boot = "boot --file clusters.yaml --machine machine.yaml --secrets vault --root disk --controllers";
         let (code, _, complained) = control_plane(scratch.path(), &format!("{boot} {controllers}"), &[])?;
-        let is_refused = code != 0 && complained.contains(expected) && !scratch.path().join("disk").exists();
+        let is_explained = complained.contains(reason) && complained.contains(expected);
+        let is_refused = code != 0 && is_explained && !scratch.path().join("disk").exists();
         ensure!(if expected.is_empty() { code == 0 } else { is_refused }, "{expected}: {code}, {complained}");
     }
     scratch.passed(&LogGate::new())
@@ -90,7 +100,10 @@ fn what_is_for_everybody_gets_a_file_of_its_own() -> Result<()> {
         "clusters: [{name: other, service_cidr: 10.97.0.0/16}, {name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]",
     )?;
     let (code, _, complained) = call("secrets vault")?;
-    ensure!(code == 78 && complained.contains("--cluster"), "{code}: {complained}");
+    ensure!(
+        code == 78 && complained.contains("ClusterNotSelected") && complained.contains("--cluster"),
+        "{code}: {complained}"
+    );
     ensure!(call("secrets vault --cluster prod")?.0 == 0);
     let kubeconfig = "kubeconfig --secrets vault --cluster prod --server https://10.1.2.3";
     let file = scratch.path().join("kubeconfig");
@@ -105,7 +118,7 @@ fn what_is_for_everybody_gets_a_file_of_its_own() -> Result<()> {
     fs_err::set_permissions(&file, Permissions::from_mode(0o644))?;
     ensure!(key()? != first, "it stayed");
     let (code, _, complained) = call(&format!("{kubeconfig} --aws"))?;
-    ensure!(code == 1 && complained.contains("takes a file of its own"), "{code}: {complained}");
+    ensure!(code == 1 && complained.contains("KubeconfigExists"), "{code}: {complained}");
     let role = "arn:aws:iam::123456789012:role/admins";
     ensure!(call(&format!("{kubeconfig} --aws --role {role} --profile work --output new/everybody"))?.0 == 0);
     let everybody = fs_err::read_to_string(scratch.path().join("new/everybody"))?;
@@ -134,9 +147,9 @@ fn a_controller_has_its_secrets_from_moto() -> Result<()> {
     let boot = "boot --file clusters.yaml --machine machine.yaml --controllers 10.1.2.3 --root disk --secrets";
 
     let (code, _, complained) = call(&format!("{boot} ssm:/prod"))?;
-    ensure!(code == 1 && complained.contains("the vault has no"), "{code}: {complained}");
+    ensure!(code == 1 && complained.contains("SecretNotFound"), "{code}: {complained}");
     let (code, made, complained) = call("secrets ssm:/prod")?;
-    ensure!(code == 0 && made.contains("pki/ca.key"), "{code}: {complained}");
+    ensure!(code == 0 && made.contains("pki/ca.key") && made.contains("created"), "{code}: {complained}");
     ensure!(!call("secrets ssm:/prod")?.1.contains("pki/ca.key"));
     let (code, _, complained) = call(&format!("{boot} ssm:/prod"))?;
     ensure!(code == 0, "{code}: {complained}");

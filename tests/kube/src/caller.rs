@@ -1,4 +1,4 @@
-//! Somebody who writes to the API all the time, and notices when that does not work.
+//! A client that writes to the API continuously and records the gaps between successful writes.
 
 use crate::Laptop;
 use anyhow::{Result, ensure};

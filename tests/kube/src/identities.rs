@@ -1,4 +1,4 @@
-//! AWS's identity service, as far as one question goes: who has signed this? It knows one person.
+//! A mock of AWS STS `GetCallerIdentity` with one known identity.
 
 use crate::Machine;
 use anyhow::{Context, Result};

@@ -1,4 +1,4 @@
-//! A client that keeps a copy of what there is by watching it, as controllers do.
+//! A watch-based cache, like the informers of Kubernetes controllers.
 
 use crate::Laptop;
 use anyhow::Result;

@@ -1,4 +1,4 @@
-//! What control planes are tested on: [`Laptop`]s and [`Machine`]s.
+//! Test environments for control planes: [`Laptop`] runs `control-plane local`, and [`Machine`] runs systemd.
 
 mod caller;
 pub mod identities;
@@ -87,16 +87,16 @@ impl Laptop {
         said(&mut local)
     }
 
-    /// Types commands as its owner would, with the programs in `PATH`, and returns what they printed.
+    /// Runs a shell script with the binaries in `PATH`, and returns its standard output and standard error.
     ///
     /// # Errors
     ///
     /// One failed: says how.
-    pub fn types(&self, commands: &str) -> Result<String> {
+    pub fn types(&self, commands: &str) -> Result<[String; 2]> {
         let mut shell = self.network.node(1).command("bash");
         let folders = self.programs.iter().map(|folder| folder.as_str().to_owned());
         let path = folders.chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
-        said(shell.args(["-euc", commands]).env("PATH", path).env("XDG_STATE_HOME", self.scratch.path()))
+        capture(shell.args(["-euc", commands]).env("PATH", path).env("XDG_STATE_HOME", self.scratch.path()))
     }
 
     /// Starts a control plane and waits until it is ready.
@@ -307,13 +307,18 @@ impl Drop for Plane {
 ///
 /// It failed: says how.
 pub fn said(command: &mut Command) -> Result<String> {
+    capture(command).map(|[stdout, _]| stdout)
+}
+
+/// Returns the standard output and standard error of a command that must succeed.
+fn capture(command: &mut Command) -> Result<[String; 2]> {
     let Output { status, stdout, stderr } =
         command.stdin(Stdio::null()).output().with_context(|| format!("{command:?}"))?;
-    let stdout = String::from_utf8_lossy(&stdout).into_owned();
+    let [stdout, stderr] = [stdout, stderr].map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
     if !status.success() {
-        bail!("{command:?}: {status}: {}{stdout}", String::from_utf8_lossy(&stderr));
+        bail!("{command:?}: {status}: {stderr}{stdout}");
     }
-    Ok(stdout)
+    Ok([stdout, stderr])
 }
 
 /// Says what was measured, for whoever runs the test with `--success-output immediate`.

@@ -1,5 +1,4 @@
-//! A machine with a real systemd, as a cloud starts it from an image: `systemd-nspawn` on a small Debian, with the units of this repository
-//! and the programs under test in `/usr/bin`.
+//! A test machine: a minimal Debian under `systemd-nspawn`, with this repository's units and the binaries under test.
 
 use crate::said;
 use anyhow::{Context, Result, ensure};

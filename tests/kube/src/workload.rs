@@ -1,4 +1,4 @@
-//! Something for the controller manager and the scheduler to do: a Deployment, and a Node that no machine stands behind.
+//! A Deployment and a fake Node, to exercise the controller manager and the scheduler.
 
 use crate::Laptop;
 use anyhow::{Result, ensure};

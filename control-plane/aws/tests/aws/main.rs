@@ -1,4 +1,4 @@
-//! What is asked of AWS, on its emulator.
+//! Tests of the AWS clients against the moto emulator.
 
 #[cfg(test)]
 mod parameters;

@@ -1,4 +1,4 @@
-//! Secrets in AWS Systems Manager, on its emulator moto, under the same contract as those in a folder.
+//! The secret store contract, checked on a directory and on Parameter Store (moto).
 
 use anyhow::{Result, ensure};
 use aws_config::{BehaviorVersion, Region};

@@ -1,4 +1,4 @@
-//! Controllers that come and go under an API that stays.
+//! The local control plane: API availability while controllers fail, pause and resume, and Secret protection.
 
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
@@ -11,16 +11,23 @@ use std::time::{Duration, Instant};
 const SOON: Duration = Duration::from_mins(1);
 const AWAY: Duration = Duration::from_secs(10);
 
-const README: &str = include_str!("../../../../README.md");
+const GUIDE: &str = include_str!("../../../../docs/control-plane.md");
 
-/// What the README says of a whole control plane, but for building the programs.
+/// The guide's local control plane example works, and reports progress although standard error is a pipe.
 #[test]
 fn the_readme_can_be_typed() -> Result<()> {
     let laptop = Laptop::new("readme")?;
     let up = "control-plane local up --controllers 3";
-    let block = blocks(README).into_iter().find(|block| block.contains(up)).context("it says nothing of it")?;
-    let said = laptop.types(&block[block.find(up).context("it is there")?..])?;
+    let block = blocks(GUIDE).into_iter().find(|block| block.contains(up)).context("it says nothing of it")?;
+    let [said, progress] = laptop.types(&block[block.find(up).context("it is there")?..])?;
     ensure!(said.lines().any(|line| line.starts_with("kept ")), "{said}");
+    let start = ["starting the control plane", "ComponentNotReady: ", "control plane is ready"];
+    let pause = ["EtcdPausing: ", "ControllersStopping: ", "control plane is paused"];
+    let mut notes = progress.lines().filter_map(|line| line.strip_prefix("note: "));
+    for expected in [start, pause, start].concat() {
+        ensure!(notes.any(|note| note.starts_with(expected)), "{expected:?} is missing or out of order: {progress}");
+    }
+    ensure!(!said.contains("note: "), "{said}");
     ensure!(!laptop.place().0.exists());
     laptop.passed(&LogGate::new())
 }
@@ -62,12 +69,13 @@ fn an_api_outlives_its_controllers() -> Result<()> {
     laptop.local(&["down"])?;
     ensure!(laptop.kubectl(&["get", "--raw=/readyz"]).is_err());
     let refused = laptop.up(3).err().context("three began with the disk of one")?;
-    ensure!(format!("{refused:#}").contains("holds disks of 1 controllers"), "{refused:#}");
+    let refused = format!("{refused:#}");
+    ensure!(refused.contains("ControllerCountMismatch") && refused.contains("1-controller"), "{refused}");
     laptop.up(1)?;
     wait_for(SOON, "three bound Pods", || laptop.has_bound(3))?;
     laptop.local(&["down"])?;
     ensure!(!laptop.place().disks().exists());
-    laptop.passed(&LogGate::new().allow("leadership not handed over", "all of them end at once"))
+    laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }
 
 /// S13, S18: controllers are killed, one after the other and two at once, one hangs, and one is cut off. The API goes on without each of them,
@@ -111,7 +119,7 @@ fn an_api_goes_on_without_a_controller() -> Result<()> {
     link("up")?;
     heal("2 cut off")?;
     laptop.local(&["down"])?;
-    laptop.passed(&LogGate::new().allow("leadership not handed over", "all of them end at once"))
+    laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }
 
 /// The answer of the first API server to somebody who shows no certificate, or that of the server itself, by which it vouches for others.

@@ -1,4 +1,4 @@
-//! A machine with a real systemd becomes a controller, by the units and the programs that it has from its image.
+//! said.contains("made") ==> !said.contains("created")
 
 use anyhow::{Context, Result, bail, ensure};
 use e2d_pki::cluster::{Trust, secrets};
@@ -177,14 +177,14 @@ fn a_machine_becomes_a_controller() -> Result<()> {
     // A unit of one's own that does not pass on what boot says is named, and heeded when it does.
     machine.types(DEAF, &[])?;
     let (code, complained) = refusal(&machine)?;
-    ensure!(code == 1 && complained.contains("its unit has to have $ARGUMENTS in ExecStart"), "{code}: {complained}");
+    ensure!(code == 1 && complained.contains("UnitArgumentsIgnored"), "{code}: {complained}");
     machine.types("rm /etc/systemd/system/kube-scheduler.service.d/zz.conf; systemctl daemon-reload", &[])?;
 
     // Packages replace programs as this does; and a boot may have been killed before a resolver was told of its new file.
     machine.types("cp /usr/bin/containerd /usr/bin/fresh; mv /usr/bin/fresh /usr/bin/containerd", &[])?;
     machine.types("touch /etc/dnsmasq.d/cluster.conf", &[])?;
     let later = String::from_utf8(boot(&machine).output()?.stdout)?;
-    for change in ["systemd-resolved runs since before", "containerd was started", "kube-scheduler was started"] {
+    for change in ["restart systemd-resolved", "restart containerd (binary replaced)", "restart kube-scheduler"] {
         ensure!(later.contains(change), "{later}");
     }
 
@@ -267,18 +267,26 @@ fn what_keeps_a_machine_from_booting_is_named() -> Result<()> {
     let vault = |name: &str| machine.file(&format!("{VAULT}/{name}"));
     let known = fs_err::read(machine.file(MACHINE))?;
     machine.write(MACHINE, "{node: n1, address: nowhere, zone: a, region: local}")?;
-    expect(78, &[MACHINE, "does not say who this machine is", "address"])?;
+    expect(78, &[MACHINE, "InvalidMachineFile", "address"])?;
     fs_err::write(machine.file(MACHINE), known)?;
 
     let authority = fs_err::read(vault("pki/ca.crt"))?;
     fs_err::remove_file(vault("pki/ca.crt"))?;
-    expect(1, &["the vault has no pki/ca.crt"])?;
+    expect(1, &["SecretNotFound", "pki/ca.crt"])?;
     fs_err::copy(vault("etcd/pki/ca.crt"), vault("pki/ca.crt"))?;
-    expect(1, &["step certificates failed", "/etc/kubernetes/pki/ca.crt"])?;
+    expect(1, &["InvalidClusterCa: step certificates failed", "/etc/kubernetes/pki/ca.crt"])?;
     fs_err::write(vault("pki/ca.crt"), authority)?;
 
     machine.said("umount", &["/usr/bin/e2d"])?;
-    expect(1, &["step programs failed", "e2d ends again and again", "/usr/bin/e2d"])?;
+    expect(
+        1,
+        &[
+            "ComponentNotReady: waiting for e2d",
+            "ComponentCrashLooping: step programs failed",
+            "--unit e2d",
+            "/usr/bin/e2d",
+        ],
+    )?;
     let own = Parts::e2d()?;
     fs_err::copy(own, machine.file("/usr/bin/e2d"))?;
 
@@ -288,15 +296,13 @@ fn what_keeps_a_machine_from_booting_is_named() -> Result<()> {
     wait_for(2 * SOON, "the reason", || {
         let said = machine.types(look, &[])?;
         let reason = [
-            "step programs failed",
-            "kube-apiserver ends again and again",
+            "ComponentCrashLooping: step programs failed",
+            "--unit kube-apiserver",
             "address already in use",
             "status=1/FAILURE",
         ];
-        ensure!(
-            reason.iter().all(|word| said.contains(word)) && said.contains("programs      kube-apiserver"),
-            "{said}"
-        );
+        let is_planned = said.lines().any(|line| line.starts_with("programs ") && line.contains("kube-apiserver"));
+        ensure!(reason.iter().all(|word| said.contains(word)) && is_planned, "{said}");
         Ok(())
     })?;
     // When the cause is gone it goes on by itself.
@@ -306,7 +312,7 @@ fn what_keeps_a_machine_from_booting_is_named() -> Result<()> {
     wait_for(2 * SOON, "the boot to be done", || machine.said("systemctl", &["is-active", "control-plane-boot"]))?;
     // Before a program runs, its process is systemd's own.
     let said = machine.types(SLOW, &[("VAULT", VAULT), ("ADDRESS", &machine.address())])?;
-    ensure!(said.contains("rights        nothing") && !said.contains("started with something else"), "{said}");
+    ensure!(said.contains("rights        nothing") && !said.contains("restart "), "{said}");
     machine.passed()
 }
 

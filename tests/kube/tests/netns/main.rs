@@ -1,4 +1,4 @@
-//! Stories of control planes, each on a laptop or a machine of its own.
+//! End-to-end tests with real Kubernetes components, each in its own network namespaces.
 
 #[cfg(test)]
 mod controllers;

@@ -1,4 +1,4 @@
-//! Certificates are renewed under load.
+//! Certificate renewal under load, without failed requests or dropped connections.
 
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};

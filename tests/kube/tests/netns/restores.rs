@@ -1,4 +1,4 @@
-//! All disks of etcd are lost, and API servers run on.
+//! Restore after the loss of all etcd disks, while API servers and watchers keep running.
 
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::{LogGate, wait_for};
@@ -81,5 +81,5 @@ fn who_watches_learns_of_a_restore() -> Result<()> {
     wait_for(SOON, "the API to take a change after a pause", || make("resumed"))?;
     wait_for(SOON, "the informer to know of it", || knows("resumed"))?;
     laptop.local(&["down"])?;
-    laptop.passed(&LogGate::new().allow("leadership not handed over", "all of them end at once"))
+    laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }

@@ -1,4 +1,4 @@
-//! Three machines that become controllers, and change together.
+//! Rolling restarts across three systemd controllers.
 
 use crate::machines::{VAULT, login, share_secrets, told_all};
 use anyhow::{Context, Result, ensure};
@@ -13,7 +13,7 @@ use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
 const SOON: Duration = Duration::from_mins(1);
-const NEW: &str = include_str!("../../../../docs/runbooks/new-authority.md");
+const NEW: &str = include_str!("../../../../docs/runbooks/rotate-ca.md");
 /// As many Pods as there are controllers, each on a Node of its own.
 const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
     "replicas": 3, "selector": {"matchLabels": {"app": "web"}}, "template": {"metadata": {"labels": {"app": "web"}}, "spec": {
@@ -123,6 +123,10 @@ fn what_one_does_not_survive_goes_no_further() -> Result<()> {
     std::thread::sleep(SOON + Duration::from_secs(10));
     let away = watch.end()?;
     ensure!(away == [0; 2], "{away:?} were restarted without a turn");
+    for machine in &machines {
+        let log = machine.said("journalctl", &["--unit=control-plane-boot", "--output=cat"])?;
+        ensure!(log.contains("RestartLeaseUnavailable: waiting to restart e2d"), "{log}");
+    }
     kubectl(&["delete", "--filename=/root/policy.yaml"])?;
 
     let watch = Watch::start(&machines)?;
@@ -162,7 +166,7 @@ fn controllers_change_one_after_the_other() -> Result<()> {
 
     let [rotate, ..] = blocks(NEW)[..] else { anyhow::bail!("{NEW}") };
     for step in ["trust", "issue", "drop"] {
-        let what = [("VAULT", VAULT), ("AUTHORITIES", "etcd/pki/ca pki/ca pki/proxy-ca"), ("STEP", step)];
+        let what = [("SECRETS", VAULT), ("CAS", "etcd/pki/ca pki/ca pki/proxy-ca"), ("STEP", step)];
         first.types(rotate, &what)?;
         share_secrets(&machines)?;
         if step == "drop" {

@@ -1,4 +1,4 @@
-//! Runbooks about certificates and authorities, typed on a controller.
+//! Executes the certificate, CA and encryption key runbooks on a controller.
 
 use crate::machines::{VAULT, login, told};
 use anyhow::{Context, Result, ensure};
@@ -13,8 +13,8 @@ use std::time::Duration;
 
 const SOON: Duration = Duration::from_mins(1);
 const EXPIRED: &str = include_str!("../../../../docs/runbooks/expired-certificates.md");
-const LOST: &str = include_str!("../../../../docs/runbooks/lost-authority-key.md");
-const NEW: &str = include_str!("../../../../docs/runbooks/new-authority.md");
+const LOST: &str = include_str!("../../../../docs/runbooks/lost-ca-key.md");
+const NEW: &str = include_str!("../../../../docs/runbooks/rotate-ca.md");
 
 /// Issues every certificate of a folder as it would have been some time ago.
 fn issue_all(folder: &Utf8Path, at: Timestamp) -> Result<()> {
@@ -85,7 +85,7 @@ fn authorities_are_replaced() -> Result<()> {
     machine.said("cp", &["/root/kubeconfig", "/root/former"])?;
 
     // The key of one of them is lost, but for the copy beside the backups.
-    let store = [("VAULT", VAULT), ("STORE", "file:///root/store/"), ("KEY", "/root/backup.key")];
+    let store = [("SECRETS", VAULT), ("STORE", "file:///root/store/"), ("KEY", "/root/backup.key")];
     machine.said("sh", &["-c", "umask 077; mkdir /root/store; head -c 32 /dev/urandom | base64 > /root/backup.key"])?;
     let [restore, by_hand, backup] = blocks(LOST)[..] else { anyhow::bail!("{LOST}") };
     machine.types(backup, &store)?;
@@ -100,17 +100,17 @@ fn authorities_are_replaced() -> Result<()> {
     fs_err::remove_file(machine.file("/etc/kubernetes/pki/ca.key"))?;
     let authorities = "etcd/pki/ca pki/ca pki/proxy-ca";
     for step in ["trust", "issue", "drop"] {
-        machine.types(rotate, &[("VAULT", VAULT), ("AUTHORITIES", authorities), ("STEP", step)])?;
+        machine.types(rotate, &[("SECRETS", VAULT), ("CAS", authorities), ("STEP", step)])?;
         for former in [
             "Kubernetes Cluster real Root CA 1",
             "Kubernetes Cluster real Proxy Root CA 1",
             "etcd Cluster real Root CA 1",
         ] {
-            let left = machine.types(&format!("{} || true", look.trim_end()), &[("FORMER", former)])?;
+            let left = machine.types(&format!("{} || true", look.trim_end()), &[("OLD_CA", former)])?;
             ensure!(left.is_empty() == (step == "drop"), "before {step}, of {former}: {left}");
         }
         if step == "trust" {
-            machine.types(by_hand, &[("VAULT", VAULT), ("AUTHORITIES", authorities)])?;
+            machine.types(by_hand, &[("SECRETS", VAULT), ("CAS", authorities)])?;
             let killed = machine.said("journalctl", &["--unit=kube-apiserver", "--grep=State 'stop-.*' timed out"]);
             ensure!(killed.is_err(), "the API server did not end in order: {killed:?}");
         } else {
@@ -141,7 +141,7 @@ fn the_key_of_secrets_is_replaced() -> Result<()> {
     kubectl(&["create", "secret", "generic", "quiet", "--from-literal=word=abracadabra"])?;
     let keys = format!("{VAULT}/pki/encryption.keys");
     for change in [add, &format!("tac {keys} > /root/keys; cat /root/keys > {keys}")] {
-        machine.types(change, &[("VAULT", VAULT), ("NAME", "key2")])?;
+        machine.types(change, &[("SECRETS", VAULT), ("NAME", "key2")])?;
         machine.types(boot, &[])?;
     }
     wait_for(SOON, "the new key to be used", || {

@@ -1,0 +1,56 @@
+//! Performs one planned change.
+
+use super::{Boot, Cause, Change, ServiceAction, plan};
+use crate::restart::RestartLock;
+use crate::systemd::{self, UnitError, systemctl};
+use crate::tree;
+use e2d_pki::cluster::Trust;
+use e2d_pki::{Authority, issue};
+use jiff::Timestamp;
+use std::os::unix::fs::chown;
+
+pub(super) async fn change(
+    boot: &Boot<'_>,
+    change: &Change,
+    lock: &mut RestartLock<'_>,
+    now: Timestamp,
+) -> Result<(), Cause> {
+    match change {
+        Change::WriteFile(file, _) => tree::apply(boot.root, file, boot.owners)
+            .map_err(|source| Cause::File { path: boot.root.join(&file.path), source })?,
+        Change::SetHostname(name) => rustix::system::sethostname(name.as_bytes())
+            .map_err(|errno| Cause::File { path: "/etc/hostname".into(), source: errno.into() })?,
+        Change::RestartResolver(name) => systemctl("restart", name).await?,
+        Change::IssueCertificate(wanted, _) => {
+            let directory = boot.config_dir();
+            let ca = Authority::load(&wanted.issuer.files(&directory))?;
+            let owner = boot.owners.of(wanted.program);
+            // The renewal timer writes the same files, so `run` checks them again under the directory lock.
+            let outcome = issue::run(&directory, std::slice::from_ref(&wanted.leaf), &ca, owner, now)?;
+            plan::check_replaceable(&outcome.plan)?;
+        }
+        Change::ChownKey(path, _, owner) => chown(path, Some(owner.uid), Some(owner.gid))
+            .map_err(|source| Cause::File { path: path.clone(), source })?,
+        Change::EnableUnit(name) => systemctl("enable", name).await?,
+        Change::StartTimer(name) => systemctl("start", name).await?,
+        Change::Service { service, action, restarts } => {
+            let old_pid = match *action {
+                ServiceAction::Start => {
+                    systemctl("start", service.name).await?;
+                    None
+                }
+                ServiceAction::Restart { pid, needs_lock, .. } => {
+                    if needs_lock {
+                        lock.acquire(service).await.map_err(UnitError::from)?;
+                    }
+                    systemctl("restart", service.name).await?;
+                    Some(pid)
+                }
+                ServiceAction::Wait => None,
+            };
+            systemd::wait_until_ready(service, &boot.ca_path(Trust::Kubernetes), old_pid, *restarts).await?;
+        }
+        Change::Api(update) => boot.registrar(now).await?.apply(update).await?,
+    }
+    Ok(())
+}

@@ -1,0 +1,69 @@
+//! Boot failures and their reason codes.
+
+use super::Step;
+use crate::code::Code;
+use crate::registration::RegistrationError;
+use crate::systemd::UnitError;
+use camino::Utf8PathBuf;
+use e2d_pki::LoadError;
+use e2d_pki::issue::{IssueError, Verdict};
+use std::io;
+
+/// A failed boot. Earlier changes stay applied, and it is safe to retry.
+#[derive(Debug, thiserror::Error)]
+#[error("step {step} failed")]
+pub struct BootError {
+    /// The step that failed.
+    pub step: Step,
+    /// The cause.
+    pub source: Cause,
+}
+
+/// Why a step failed.
+#[derive(Debug, thiserror::Error)]
+pub enum Cause {
+    /// A CA cannot be loaded.
+    #[error(transparent)]
+    Authority(#[from] LoadError),
+    /// A certificate could not be issued.
+    #[error(transparent)]
+    Issue(#[from] IssueError),
+    /// A certificate's path holds a file that must not be overwritten.
+    #[error("cannot replace a certificate ({0}); delete the file if it is no longer needed")]
+    NotIssued(Verdict),
+    /// A component did not become ready.
+    #[error(transparent)]
+    Unit(#[from] UnitError),
+    /// RBAC objects or Node labels could not be applied.
+    #[error(transparent)]
+    Registration(#[from] RegistrationError),
+    /// The secret store belongs to another cluster, or this machine missed a CA rotation.
+    #[error(
+        "{0} does not match the CA in the secret store; check --secrets, or delete the file if this machine missed a CA rotation"
+    )]
+    Stranger(Utf8PathBuf),
+    /// A file cannot be read or written.
+    #[error("cannot read or update {path}")]
+    File {
+        /// The file.
+        path: Utf8PathBuf,
+        /// The operating system's error.
+        source: io::Error,
+    },
+}
+
+impl Cause {
+    /// Returns the reason code.
+    #[must_use]
+    pub fn code(&self) -> Code {
+        match self {
+            Self::Authority(_) => Code::InvalidClusterCa,
+            Self::Issue(_) => Code::CertificateNotIssued,
+            Self::NotIssued(_) => Code::CertificatePathConflict,
+            Self::Unit(error) => error.code(),
+            Self::Registration(error) => error.code(),
+            Self::Stranger(_) => Code::ClusterCaMismatch,
+            Self::File { .. } => Code::SystemError,
+        }
+    }
+}
