@@ -202,3 +202,17 @@ fn a_process_of_a_machine_is_reached_from_the_hub_only_by_its_address() -> Resul
     assert_eq!(from.ip().to_string(), "10.77.0.254");
     scratch.passed(&e2d_testkit::LogGate::new())
 }
+
+#[test]
+fn removing_a_machine_keeps_the_mac_address_of_the_hub() -> Result<()> {
+    let network = Network::new(1)?;
+    let mac = || -> Result<serde_json::Value> {
+        let link = network.node(Network::HUB).command("ip").args(["-json", "link", "show", "wire"]).output()?;
+        Ok(serde_json::from_slice::<serde_json::Value>(&link.stdout)?[0]["address"].take())
+    };
+    let before = mac()?;
+    ensure!(before.is_string(), "{before}");
+    network.node(1).ip(&["link", "delete", "eth0"])?;
+    assert_eq!(mac()?, before);
+    Ok(())
+}
