@@ -127,11 +127,13 @@ impl Cluster {
         serde_json::from_slice(&output.stdout).with_context(|| String::from_utf8_lossy(&output.stderr).into_owned())
     }
 
-    /// Waits until one line of `e2d status` contains all of `words`.
+    /// Waits until one wait or degraded condition in `e2d status` contains all of `words`.
     pub fn wait_status(&self, instance: &Instance, words: &[&str]) -> Result<()> {
         wait_for(TIMEOUT, &format!("{words:?} in the status of {}", instance.id), || {
-            let status = String::from_utf8(self.e2d(instance, &["status"])?.stdout)?;
-            ensure!(status.lines().any(|line| words.iter().all(|word| line.contains(word))), "{status}");
+            let status = self.status(instance)?;
+            let conditions = ["waiting", "degraded"].into_iter().filter_map(|list| status[list].as_array()).flatten();
+            let found = conditions.map(Value::to_string).any(|text| words.iter().all(|word| text.contains(word)));
+            ensure!(found, "{status:#}");
             Ok(())
         })
     }

@@ -38,7 +38,7 @@ fn expiry_rule_that_cannot_be_removed_is_reported_and_blocks_pause() -> Result<(
     let mut cluster = with_expiry_rule("expiry-denied")?;
     cluster.cloud.configure(|conditions| conditions.denied_action = Some("s3:PutLifecycleConfiguration".into()));
     for voter in cluster.bootstrap()? {
-        cluster.wait_status(&voter, &[RULE])?;
+        cluster.wait_status(&voter, &["LifecycleRuleDangerous", RULE])?;
         for command in [vec!["pause", "--yes"], [&["doctor"], &FLAGS[..]].concat()] {
             let output = cluster.e2d(&voter, &command)?;
             ensure!(!output.status.success() && text(&output).contains(RULE), "{command:?}: {}", text(&output));

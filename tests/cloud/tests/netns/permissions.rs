@@ -52,7 +52,7 @@ fn missing_permission_is_named_and_changes_nothing() -> Result<()> {
     let mut cluster = Cluster::new("denied")?;
     cluster.cloud.configure(|conditions| conditions.denied_action = Some("ec2:DescribeInstances".into()));
     for instance in cluster.cloud.set_capacity(GROUP, 3)? {
-        cluster.wait_status(&instance, &["ec2:DescribeInstances"])?;
+        cluster.wait_status(&instance, &["DiscoveryFailed", "ec2:DescribeInstances"])?;
         ensure!(!cluster.cloud.host(&instance.id)?.disk.join("data/member").exists(), "etcd was started");
     }
     ensure!(!cluster.store().join("lineage").exists(), "a cluster was bootstrapped");

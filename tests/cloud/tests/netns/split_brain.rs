@@ -27,7 +27,7 @@ fn stopped_instances_block_a_restore_until_terminated() -> Result<()> {
     let old = cluster.bootstrap()?;
     cluster.cloud.stop(&old)?;
     cluster.cloud.configure(|conditions| conditions.launch_time_offset = Duration::from_hours(48));
-    launch_waiting(&cluster, &old, "is stopped")?;
+    launch_waiting(&cluster, &old, "InstanceStopped")?;
     cluster.cloud.terminate(&old)?;
     cluster.check_nothing_lost()?;
     cluster.finish()
