@@ -440,7 +440,7 @@ mod tests {
         let (process, record) = started(&home);
         std::fs::create_dir(home.join(".child.tmp")).unwrap();
         let child = Child::of(&process.0, record.clone(), &home).unwrap();
-        assert_eq!(Record::load(&home).unwrap(), Some(record), "cannot completed it");
+        assert_eq!(Record::load(&home).unwrap(), Some(record), "the state file was not updated");
         drop(child);
         // A process that is only just being executed shows no environment yet; nor does the next e2d come that soon.
         let is_seen = || process_of(&Record::load(&home).unwrap().unwrap()).unwrap().is_some();

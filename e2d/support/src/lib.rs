@@ -1,4 +1,4 @@
-//! Small operating system and error helpers that several crates need.
+//! File, mount table and error helpers and log reason codes that several crates share.
 
 pub mod code;
 pub mod durable;

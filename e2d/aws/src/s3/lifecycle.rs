@@ -50,7 +50,7 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
 }
 
 fn failure(verb: &str, error: &StoreError, advice: &str) -> String {
-    let causes = error.source().map(|cause| e2d_support::error::chain(cause)).unwrap_or_default();
+    let causes = error.source().map(e2d_support::error::chain).unwrap_or_default();
     format!("cannot {verb} the lifecycle rules of {} ({causes}); {advice}", error.object())
 }
 

@@ -262,7 +262,7 @@ impl Run {
                 "gossip rejected a local request"
             ),
             Event::Item { origin, topic, counter, .. } => {
-                tracing::debug!(%origin, topic, counter, "received gossip item")
+                tracing::debug!(%origin, topic, counter, "received gossip item");
             }
             Event::ItemsEnded { origin, boot } => tracing::debug!(%origin, %boot, "dropped a peer's gossip items"),
         }

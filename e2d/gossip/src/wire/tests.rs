@@ -73,7 +73,7 @@ fn a_sealed_packet_of_version_1_never_changes() {
     let mut sealer = Sealer::new(&ring, NodeId(0x0102), BootId(0x0304)).unwrap();
     let packet = sealer.seal(Some(BootId(0x0506)), b"payload").unwrap();
     let header = "0115b758980000000000000102000000000000030400000000000005060000000000000001";
-    assert_eq!(hex::encode(packet), format!("{header}0577add19e7ab7bf4bee6b294ce068bbd2c5171c061a35"));
+    assert_eq!(hex::encode(&packet), format!("{header}0577add19e7ab7bf4bee6b294ce068bbd2c5171c061a35"));
     let header = Header::parse(&packet, 1200).unwrap();
     assert_eq!((header.to, header.counter), (Some(BootId(0x0506)), 1));
     assert_eq!(packet::open(&ring, &header, &packet).unwrap(), b"payload");
