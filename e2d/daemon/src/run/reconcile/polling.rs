@@ -105,4 +105,44 @@ impl Reconciler {
         let next = (interval, self.store_polling.requested);
         self.observers.store.send_if_modified(|pace| std::mem::replace(pace, next) != next);
     }
+
+    /// Sets etcd's polling rate. The cluster is active while the plan acts or waits, etcd is not serving, or peers
+    /// change.
+    pub(super) fn pace_etcd_polling(&mut self, report: &Report) {
+        let peers: Vec<_> = self.world.peers.iter().map(|(node, peer)| (*node, peer.boot, peer.alive)).collect();
+        let busy = self.busy.iter().any(Option::is_some) || !report.lines.is_empty();
+        if busy || !self.world.serves() || peers != self.peers {
+            self.stirred_at = self.world.now;
+            self.peers = peers;
+        }
+        let activity = match (self.is_cluster_idle(), self.has_new_learner()) {
+            (_, true) => Activity::Joining,
+            (false, false) => Activity::Active,
+            (true, false) => Activity::Idle,
+        };
+        let now = (activity, self.changed);
+        self.observers.etcd.send_if_modified(|before| std::mem::replace(before, now) != now);
+    }
+
+    /// Returns whether this node recently added a learner that is not promoted yet.
+    fn has_new_learner(&self) -> bool {
+        let is_new = |(_, at): &(NodeId, Moment)| self.world.now.since(*at) < JOIN_WINDOW;
+        let learns = || self.world.members().is_some_and(|members| members.iter().any(|member| member.learner));
+        self.world.leads() && self.world.sponsored.values().any(is_new) && learns()
+    }
+
+    pub(super) fn is_cluster_idle(&self) -> bool {
+        self.world.now.since(self.stirred_at) >= IDLE_AFTER
+    }
+
+    /// Polls the store once for each new lineage object seen in gossip. Bootstrap, in particular, waits for that poll.
+    pub(super) fn poll_for_new_lineage(&mut self) {
+        let seen = self.world.stored().map(|(lineage, _)| lineage.nonce);
+        let copies = self.world.copies.values().chain(self.world.lineage());
+        let newest = copies.max_by_key(|copy| (copy.seq, copy.nonce)).map(|copy| copy.nonce);
+        if newest != seen && newest != self.told_of {
+            self.told_of = newest;
+            self.looked += 1;
+        }
+    }
 }
