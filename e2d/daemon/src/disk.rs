@@ -7,6 +7,24 @@ use crate::config::store::StoreUrl;
 use camino::Utf8Path;
 use e2d_etcd::datadir::{self, Contents, InspectError};
 
+/// The temporary database of a restore, in the state directory.
+pub(crate) const RESTORED_DATABASE: &str = "restore.db";
+
+/// The working directory of a temporary etcd, in the state directory.
+pub(crate) const SCRATCH: &str = "scratch";
+
+/// Explains why a data directory belongs to another application or user, if it does.
+pub(crate) fn foreign_owner(contents: &Contents) -> Option<String> {
+    match contents {
+        Contents::Foreign { names } => Some(format!("found files that are not etcd's: {}", names.join(", "))),
+        Contents::OtherOwner { path, uid } => {
+            let me = rustix::process::getuid().as_raw();
+            Some(format!("{path} is owned by uid {uid}, but e2d runs as uid {me}"))
+        }
+        _ => None,
+    }
+}
+
 /// Inspects a data directory, ignoring a backup store inside it.
 pub(crate) fn inspect(data_dir: &Utf8Path, store: &StoreUrl) -> Result<Contents, InspectError> {
     let store = store_dir(store).and_then(|dir| camino::absolute_utf8(dir).ok());

@@ -37,12 +37,6 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// The temporary database of a restore, in the state directory.
-pub(super) const RESTORED_DATABASE: &str = "restore.db";
-
-/// The working directory of a temporary etcd, in the state directory.
-pub(super) const SCRATCH: &str = "scratch";
-
 /// Retention of quarantined data.
 const KEEP: quarantine::Keep = quarantine::Keep { count: 3, age: Duration::from_hours(24 * 30) };
 

@@ -1,12 +1,11 @@
 //! Startup checks, and the state that all tasks share: paths, etcd binaries, the backup store and keys.
 
-use super::convert;
 use super::keys::{self, Certificates};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::value::Size;
 use crate::config::{Config, Security, Site};
 use crate::degraded::Degraded;
-use crate::disk::store_dir;
+use crate::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::drill;
 use crate::run::code::Code;
 use crate::store;
@@ -267,7 +266,7 @@ fn is_reserved(inside: &Utf8Path) -> bool {
     match (names.next().as_deref(), names.next().as_deref()) {
         (None | Some("member"), _) => true,
         (Some("e2d"), second) => {
-            matches!(second, None | Some("quarantine" | "restore" | super::apply::SCRATCH | drill::FOLDER))
+            matches!(second, None | Some("quarantine" | "restore" | SCRATCH | drill::FOLDER))
         }
         _ => false,
     }
@@ -316,7 +315,7 @@ fn policy(config: &Config, has_store: bool) -> Policy {
 fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf, File), Failure> {
     let foreign = datadir::stranger(data_dir, None, store);
     let foreign = foreign.map_err(|error| io_failure(&error.source, chain(&error).into()))?;
-    if let Some(what) = foreign.as_ref().and_then(convert::foreign_owner) {
+    if let Some(what) = foreign.as_ref().and_then(foreign_owner) {
         let error = format!("refusing to use the data directory {data_dir}: {what}");
         return Err(permanent(
             CoreCode::DataDirWrongOwner,
@@ -332,8 +331,8 @@ fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(U
     let lock = lock(&home)?;
     // An interrupted restore leaves unencrypted copies of the database (S19).
     let cleared = e2d_etcd::restore::clear_at(data_dir, None)
-        .and_then(|()| durable::remove(&home.join(super::apply::RESTORED_DATABASE)))
-        .and_then(|()| durable::remove_tree(&home.join(super::apply::SCRATCH)))
+        .and_then(|()| durable::remove(&home.join(RESTORED_DATABASE)))
+        .and_then(|()| durable::remove_tree(&home.join(SCRATCH)))
         .and_then(|()| durable::remove_tree(&home.join(drill::FOLDER)))
         .and_then(|()| e2d_backup::archive::clear_hidden(&home));
     cleared.map_err(|error| {

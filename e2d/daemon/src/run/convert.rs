@@ -2,6 +2,7 @@
 
 use super::context::Context;
 use crate::config::{KeyPair, Security};
+use crate::disk::foreign_owner;
 use camino::Utf8Path;
 use e2d_backup::archive::{Archive, Manifest};
 use e2d_backup::catalogue::{Contents, Unreadable};
@@ -62,18 +63,6 @@ pub(crate) fn data(contents: Data, program: EtcdVersion) -> DataDir {
         foreign @ (Data::Foreign { .. } | Data::OtherOwner { .. }) => {
             DataDir::ForeignOwner(foreign_owner(&foreign).unwrap_or_default())
         }
-    }
-}
-
-/// Explains why a data directory belongs to another application or user, if it does.
-pub(crate) fn foreign_owner(contents: &Data) -> Option<String> {
-    match contents {
-        Data::Foreign { names } => Some(format!("found files that are not etcd's: {}", names.join(", "))),
-        Data::OtherOwner { path, uid } => {
-            let me = rustix::process::getuid().as_raw();
-            Some(format!("{path} is owned by uid {uid}, but e2d runs as uid {me}"))
-        }
-        _ => None,
     }
 }
 

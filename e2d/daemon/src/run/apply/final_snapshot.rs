@@ -1,7 +1,8 @@
 //! Takes the final snapshot of an epoch from a stopped member's disk, including uncommitted entries.
 
+use super::Executor;
 use super::snapshot::write;
-use super::{Executor, SCRATCH};
+use crate::disk::SCRATCH;
 use crate::run::event::Outcome;
 use e2d_backup::archive::{Archive, Manifest, Statement};
 use e2d_backup::catalogue::{self, Listed};

@@ -1,6 +1,7 @@
 //! Restores a backup into the data directory, and reports the progress.
 
-use super::{Executor, RESTORED_DATABASE};
+use super::Executor;
+use crate::disk::RESTORED_DATABASE;
 use crate::restore::{Backup, BackupError};
 use crate::run::convert;
 use crate::run::event::{Event, Outcome};

@@ -111,16 +111,16 @@ impl Reconciler {
     pub(super) fn pace_etcd_polling(&mut self, report: &Report) {
         let peers: Vec<_> = self.world.peers.iter().map(|(node, peer)| (*node, peer.boot, peer.alive)).collect();
         let busy = self.busy.iter().any(Option::is_some) || !report.lines.is_empty();
-        if busy || !self.world.serves() || peers != self.peers {
-            self.stirred_at = self.world.now;
-            self.peers = peers;
+        if busy || !self.world.serves() || peers != self.etcd_polling.peers {
+            self.etcd_polling.active_at = self.world.now;
+            self.etcd_polling.peers = peers;
         }
         let activity = match (self.is_cluster_idle(), self.has_new_learner()) {
             (_, true) => Activity::Joining,
             (false, false) => Activity::Active,
             (true, false) => Activity::Idle,
         };
-        let now = (activity, self.changed);
+        let now = (activity, self.etcd_polling.member_changes);
         self.observers.etcd.send_if_modified(|before| std::mem::replace(before, now) != now);
     }
 
@@ -132,7 +132,7 @@ impl Reconciler {
     }
 
     pub(super) fn is_cluster_idle(&self) -> bool {
-        self.world.now.since(self.stirred_at) >= IDLE_AFTER
+        self.world.now.since(self.etcd_polling.active_at) >= IDLE_AFTER
     }
 
     /// Polls the store once for each new lineage object seen in gossip. Bootstrap, in particular, waits for that poll.
@@ -140,9 +140,9 @@ impl Reconciler {
         let seen = self.world.stored().map(|(lineage, _)| lineage.nonce);
         let copies = self.world.copies.values().chain(self.world.lineage());
         let newest = copies.max_by_key(|copy| (copy.seq, copy.nonce)).map(|copy| copy.nonce);
-        if newest != seen && newest != self.told_of {
-            self.told_of = newest;
-            self.looked += 1;
+        if newest != seen && newest != self.store_polling.gossiped {
+            self.store_polling.gossiped = newest;
+            self.store_polling.requested += 1;
         }
     }
 }
