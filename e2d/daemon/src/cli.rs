@@ -1,101 +1,117 @@
-//! The command line: what each verb takes, how its output and its errors look, and its exit code.
+//! The command line: one module per command, with its arguments, help and output.
 //!
-//! [`parse`] turns arguments into a [`Command`]; who carries it out is not decided here. Standard
-//! output is data and nothing else; logs, errors and hints go to standard error. Colour never carries
-//! meaning, and `NO_COLOR` is honoured. Verbs that a later version brings do not exist yet.
+//! [`parse`] turns arguments into a [`Command`], which `main` dispatches. Only data goes to stdout; logs, progress,
+//! errors and hints go to stderr. Colour never carries meaning, and `NO_COLOR` is honoured.
 
-mod ask;
-mod client;
-mod disk;
+mod cluster_request;
+mod code;
+mod completions;
+mod defrag;
 mod doctor;
-mod down;
-mod ending;
 mod env;
 mod generate;
-mod inform;
+mod hold;
 pub mod logging;
-mod order;
+mod members;
+mod pause;
 mod pki;
+mod plan;
+mod progress;
+mod recover;
 mod restore;
+mod resume;
+mod rpc;
 mod run;
+mod site;
 mod snapshot;
-mod watch;
+mod status;
+mod step_down;
+mod version;
+mod why;
 
-pub use client::{
-    DefragArgs, EnvArgs, HoldArgs, MembersArgs, MembersVerb, PlanArgs, ReleaseArgs, SiteArgs, StatusArgs, StepDownArgs,
-    WhyArgs,
-};
+pub use cluster_request::Watching;
+pub use completions::CompletionsArgs;
+pub use defrag::DefragArgs;
 pub use doctor::DoctorArgs;
-pub use ending::{PauseArgs, RecoverArgs, ResumeArgs, Watching};
+pub use env::EnvArgs;
 pub use generate::GenerateArgs;
-pub use inform::{CompletionsArgs, VersionArgs};
+pub use hold::{HoldArgs, ReleaseArgs};
+pub use members::{MembersArgs, MembersVerb};
+pub use pause::PauseArgs;
 pub use pki::{
     GencertsArgs, InitArgs, InspectArgs, IssueArgs, IssuerArgs, KeyType, PkiArgs, PkiVerb, RenewArgs, RotateArgs,
     SecretsArgs, VerifyArgs,
 };
+pub use plan::PlanArgs;
+pub use recover::RecoverArgs;
 pub use restore::{RestoreArgs, RestoreTarget};
+pub use resume::ResumeArgs;
 pub use run::RunArgs;
+pub use site::SiteArgs;
 pub use snapshot::{ArchiveRef, SnapshotArgs, SnapshotVerb, StoreArgs};
+pub use status::StatusArgs;
+pub use step_down::StepDownArgs;
+pub use version::VersionArgs;
+pub use why::WhyArgs;
 
 pub use e2d_terminal::{exit, output};
 
-use crate::config::{Refused, keys};
+use crate::config::{Draft, Refused, keys};
 use clap::{Parser, Subcommand};
 use exit::{Complaint, Exit, Failure};
 use std::ffi::OsString;
 
-/// Keeps etcd alive without people: runs it, finds peers, forms clusters, replaces dead members, backs
-/// up and restores.
+/// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
 #[derive(Debug, Parser)]
 #[command(name = "e2d", version, propagate_version = false, max_term_width = 100)]
 pub struct Cli {
     #[expect(missing_docs, reason = "its help is in the table of keys")]
     #[arg(short = keys::VERBOSE.decl.short, long = keys::VERBOSE.decl.name, global = true, help = keys::VERBOSE.decl.help)]
     pub verbose: bool,
-    /// What to do.
+    /// The command to run.
     #[command(subcommand)]
     pub command: Command,
 }
 
-/// What to do.
+/// The command to run.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Run the daemon: etcd, its membership and its backups
+    /// Run the daemon that manages etcd, its membership and its backups
     Run(RunArgs),
-    /// Show this node and its cluster, what is planned, and why
+    /// Show the health of this node, its cluster and its backups
     Status(StatusArgs),
     /// Check discovery, IAM permissions, the backup store, keys, peer ports and disk latency
     #[command(after_help = doctor::HELP, mut_args(run::hide_in_help))]
     Doctor(DoctorArgs),
-    /// List or remove members of the cluster
+    /// List or remove etcd members
     Members(MembersArgs),
-    /// Show what e2d would do now, without doing it
+    /// Show the daemon's next actions and what it is waiting for
     Plan(PlanArgs),
-    /// Show what was done or refused, when, and on which evidence
+    /// Show past actions and refusals, with their reasons
     Why(WhyArgs),
-    /// Stop all automatic acts of the whole cluster for a while
+    /// Suspend automatic actions cluster-wide for a limited time
     Hold(HoldArgs),
-    /// Let automatic acts go on
+    /// End a hold and re-enable automatic actions
     Release(ReleaseArgs),
-    /// Print the variables with which etcdctl reaches this cluster
+    /// Print environment variables that point etcdctl at this cluster
     Env(EnvArgs),
-    /// Take, list, show, verify and export backups
+    /// Save, list, verify, export and manage snapshots
     Snapshot(SnapshotArgs),
-    /// Restore a backup
+    /// Restore a snapshot, revision or point in time to a directory or the cluster
     Restore(RestoreArgs),
-    /// Stop the whole cluster, with everything kept in one archive
+    /// Stop the cluster gracefully and save a final snapshot
     Pause(PauseArgs),
-    /// Let a paused cluster go on
+    /// Resume a paused cluster
     Resume(ResumeArgs),
-    /// Go on from the newest that is left, when a majority is lost for good
+    /// Recover from permanent quorum loss using the latest surviving data
     Recover(RecoverArgs),
-    /// Hand leadership of etcd over to another member
+    /// Transfer etcd leadership to another member
     StepDown(StepDownArgs),
-    /// Make etcd's databases as small as what is in use of them
+    /// Defragment etcd members, one at a time
     Defrag(DefragArgs),
-    /// Make and inspect certificates
+    /// Create a CA, and issue, renew and inspect certificates
     Pki(PkiArgs),
-    /// Print a completion script for a shell
+    /// Print a shell completion script
     #[command(visible_alias = "completion")]
     Completions(CompletionsArgs),
     /// Print the version
@@ -105,21 +121,33 @@ pub enum Command {
     Generate(GenerateArgs),
 }
 
-/// Understands the program's arguments, the first of which is its name. `--help` and `--version` are
-/// failures too, with exit code 0 and their text for standard output.
+/// Parses the arguments, starting with the binary's name. `--help` and `--version` return a `Failure` with exit code 0
+/// and their text for stdout.
 pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failure> {
     Cli::try_parse_from(arguments).map_err(Failure::Usage)
 }
 
-/// Everything that is wrong with a configuration. It may pass if all of that may.
+/// Logs the warnings of a valid configuration. Call it after [`logging::start`].
+pub fn log_warnings(draft: &Draft) {
+    let reason = crate::status::code::Code::ConfigWarning;
+    for warning in draft.warnings() {
+        tracing::warn!(what = warning.message, hint = warning.hint, %reason, "configuration warning");
+    }
+}
+
+/// Reports every configuration problem. The failure is retryable only if all of them are.
 impl From<Refused> for Failure {
     fn from(refused: Refused) -> Self {
-        let exit = if refused.may_pass() { Exit::TryAgain } else { Exit::BadConfiguration };
+        let (exit, code) = if refused.may_pass() {
+            (Exit::TryAgain, code::Code::HostAddressUnknown)
+        } else {
+            (Exit::BadConfiguration, code::Code::ConfigInvalid)
+        };
         let complaints = refused.problems.into_iter().map(|problem| {
             let hint = Some(problem.hint());
             Complaint { error: Box::new(problem), hint }
         });
-        Self::Other { exit, complaints: complaints.collect() }
+        Self::Other { exit, complaints: complaints.collect() }.reason(code)
     }
 }
 

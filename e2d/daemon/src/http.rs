@@ -1,9 +1,9 @@
-//! `/metrics`, `/metrics/etcd`, `/healthz` and `/readyz`, over plain HTTP on loopback or behind mutual TLS.
+//! Serves `/metrics`, `/metrics/etcd`, `/healthz` and `/readyz`, over plain HTTP on loopback or over mutual TLS.
 //!
-//! Only looks: GET and HEAD. Whoever talks too slowly, too much or in too many connections is cut off, so
-//! that nobody can make the daemon spend memory or wait (S22).
+//! Only GET and HEAD are allowed. Timeouts and limits on headers and connections bound what a client can cost (S22).
 
 use crate::metrics::{self, Picture};
+use crate::status::health::MAX_AGE;
 use bytes::Bytes;
 use camino::Utf8PathBuf;
 use e2d_etcd::scrape::{self, ScrapeError};
@@ -32,12 +32,10 @@ const HEAD_WITHIN: Duration = Duration::from_secs(5);
 const CONNECTION_WITHIN: Duration = Duration::from_mins(5);
 /// The largest head of a request.
 const MOST_HEAD_BYTES: usize = 16 * 1024;
-/// How old the mind's last picture may be: it makes a new one four times a second.
-const FRESH: Duration = Duration::from_secs(15);
 
 /// Why nothing is served.
 #[derive(Debug, thiserror::Error)]
-#[error("{address} cannot be listened on")]
+#[error("cannot listen on {address}")]
 pub struct ListenError {
     /// The address.
     pub address: SocketAddr,
@@ -76,8 +74,8 @@ pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, shown
                     None => answer(stream, shown).await,
                     Some(tls) => match timeout(HEAD_WITHIN, tls.accept(stream)).await {
                         Ok(Ok(stream)) => answer(stream, shown).await,
-                        Ok(Err(error)) => tracing::debug!(%error, "a handshake for metrics failed"),
-                        Err(_) => tracing::debug!("a handshake for metrics took too long"),
+                        Ok(Err(error)) => tracing::debug!(%error, "metrics TLS handshake failed"),
+                        Err(_) => tracing::debug!("metrics TLS handshake timed out"),
                     },
                 }
             };
@@ -96,10 +94,10 @@ pub(crate) async fn accept(listener: &TcpListener, places: &Places) -> (TcpStrea
                 if let Some(place) = places.take(from.ip()) {
                     return (stream, place);
                 }
-                tracing::debug!(%from, "too many connections: this one is closed");
+                tracing::debug!(%from, "connection limit reached; closing the new connection");
             }
             Err(error) => {
-                tracing::debug!(%error, "a connection was not accepted");
+                tracing::debug!(%error, "failed to accept a connection");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
@@ -113,7 +111,7 @@ async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin, shown: Shown) {
         async move {
             let (method, path) = (request.method(), request.uri().path());
             let of_etcd = match path {
-                OF_ETCD if is_a_look(method) => Some(scrape::all_metrics(data_dir, ETCD_WITHIN).await),
+                OF_ETCD if is_read_only(method) => Some(scrape::all_metrics(data_dir, ETCD_WITHIN).await),
                 _ => None,
             };
             Ok::<_, Infallible>(respond(method, path, &picture, of_etcd))
@@ -122,11 +120,11 @@ async fn answer(stream: impl AsyncRead + AsyncWrite + Unpin, shown: Shown) {
     let mut http = hyper::server::conn::http1::Builder::new();
     http.timer(TokioTimer::new()).header_read_timeout(HEAD_WITHIN).max_buf_size(MOST_HEAD_BYTES);
     if let Err(error) = http.serve_connection(TokioIo::new(stream), service).await {
-        tracing::debug!(%error, "a connection for metrics ended badly");
+        tracing::debug!(%error, "metrics connection failed");
     }
 }
 
-fn is_a_look(method: &Method) -> bool {
+fn is_read_only(method: &Method) -> bool {
     matches!(*method, Method::GET | Method::HEAD)
 }
 
@@ -140,24 +138,30 @@ fn respond(
     const TEXT: &str = "text/plain; charset=utf-8";
     const PROMETHEUS: &str = "text/plain; version=0.0.4; charset=utf-8";
     const METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
-    let fresh = picture.at.elapsed() <= FRESH;
+    const STALLED: &str = "DaemonStalled: the reconcile loop has not run recently";
+    const NOT_READY: &str = "EtcdNotServing: etcd is closed to clients or fails linearizable reads; see `e2d status`";
+    let fresh = picture.at.elapsed() <= MAX_AGE;
     let verdict = |good: bool, why: &str| {
         let status = if good { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
         (status, TEXT, if good { "ok\n".to_owned() } else { format!("{why}\n") })
     };
     let known = matches!(path, "/metrics" | OF_ETCD | "/healthz" | "/readyz");
     let (status, kind, body) = match path {
-        _ if known && !is_a_look(method) => (StatusCode::METHOD_NOT_ALLOWED, TEXT, "GET and HEAD only\n".to_owned()),
-        "/healthz" => verdict(fresh, "e2d has not looked at its world for a while"),
-        "/readyz" if !fresh => verdict(false, "e2d has not looked at its world for a while"),
-        "/readyz" => verdict(metrics::is_ready(picture), "no linearizable read through this node's etcd worked lately"),
+        _ if known && !is_read_only(method) => {
+            (StatusCode::METHOD_NOT_ALLOWED, TEXT, "method not allowed; use GET or HEAD\n".to_owned())
+        }
+        "/healthz" => verdict(fresh, STALLED),
+        "/readyz" if !fresh => verdict(false, STALLED),
+        "/readyz" => verdict(metrics::is_ready(picture), NOT_READY),
         "/metrics" => (StatusCode::OK, METRICS, metrics::text(picture, jiff::Timestamp::now())),
         _ => match of_etcd {
             Some(Ok(text)) => (StatusCode::OK, PROMETHEUS, text),
             Some(Err(error)) => (StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{error}\n")),
-            None => {
-                (StatusCode::NOT_FOUND, TEXT, "there are /metrics, /metrics/etcd, /healthz and /readyz\n".to_owned())
-            }
+            None => (
+                StatusCode::NOT_FOUND,
+                TEXT,
+                "not found; use /metrics, /metrics/etcd, /healthz or /readyz\n".to_owned(),
+            ),
         },
     };
     let mut response = Response::new(Full::new(Bytes::from(body)));
@@ -185,7 +189,7 @@ mod tests {
     #[test]
     fn ready_is_only_who_serves_clients_now() {
         let code = |path, picture: &Picture| respond(&Method::GET, path, picture, None).status().as_u16();
-        let (now, old) = (Duration::ZERO, FRESH + Duration::from_secs(1));
+        let (now, old) = (Duration::ZERO, MAX_AGE + Duration::from_secs(1));
         assert_eq!(code("/readyz", &picture(true, "open", now)), 200);
         assert_eq!(code("/readyz", &picture(false, "open", now)), 503);
         assert_eq!(code("/readyz", &picture(true, "gated", now)), 503);

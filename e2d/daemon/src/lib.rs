@@ -1,4 +1,4 @@
-//! The etcd supervisor as a library: what the program `e2d` is composed of.
+//! The etcd supervisor as a library: the modules behind the `e2d` binary.
 
 #![cfg_attr(not(feature = "ec2"), allow(dead_code, reason = "only the EC2 tasks produce some events"))]
 
@@ -6,6 +6,7 @@ pub mod admin;
 pub mod cli;
 pub mod config;
 mod degraded;
+mod disk;
 mod doctor;
 mod drill;
 #[cfg(feature = "ec2")]

@@ -1,4 +1,4 @@
-//! The program `e2d`.
+//! The `e2d` binary: parses the command line and dispatches the command.
 
 use e2d::cli::exit::{self, Failure};
 use e2d::cli::{self, Command, logging};
@@ -17,9 +17,7 @@ fn carry_out(cli: cli::Cli) -> Result<(), Failure> {
             let given = args.given(cli.verbose, std::env::vars_os()).read_file().map_err(config::Refused::from)?;
             let draft = config::parse(&given)?;
             logging::start(draft.log());
-            for warning in draft.warnings() {
-                tracing::warn!(what = warning.message, hint = warning.hint, "odd configuration");
-            }
+            cli::log_warnings(&draft);
             e2d::run::run(draft.settle(config::default_route_address)?)
         }
         Command::Status(args) => args.carry_out(),
@@ -44,14 +42,14 @@ fn carry_out(cli: cli::Cli) -> Result<(), Failure> {
     }
 }
 
-/// Has threads share heaps, and freed memory given back. Else each thread keeps a heap of its own, and after some
-/// backups 70 MB are held that nobody uses.
+/// Limits glibc's malloc arenas and returns freed memory to the OS. With one arena per thread, the daemon retains 70 MB
+/// after a few backups.
 #[cfg(target_env = "gnu")]
-#[expect(unsafe_code, reason = "glibc can be told in no other way from inside")]
+#[expect(unsafe_code, reason = "mallopt has no safe wrapper")]
 fn share_heaps() {
     use nix::libc::{M_ARENA_MAX, M_MMAP_THRESHOLD, M_TRIM_THRESHOLD, mallopt};
     for (what, value) in [(M_ARENA_MAX, 2), (M_MMAP_THRESHOLD, 4 << 20), (M_TRIM_THRESHOLD, 1 << 20)] {
-        // SAFETY: it takes two numbers, and no other thread runs yet. What it refuses stays as it is.
+        // SAFETY: mallopt takes two integers, and no other thread is running yet. A rejected option has no effect.
         unsafe { mallopt(what, value) };
     }
 }

@@ -1,8 +1,7 @@
-//! What is measured: one table of metrics, the numbers behind them, and the text that Prometheus reads.
+//! Prometheus metrics: their definitions, their values and the text encoding.
 //!
-//! The numbers of a moment are those of the [`Picture`] that the mind published last, so that a scrape asks
-//! nobody and costs the same whatever the node waits for. `docs/metrics.md` is the table, printed. Nothing
-//! secret is in a name, a label or a value (S19).
+//! A scrape reads the [`Picture`] that the reconciler last published, so it never blocks on etcd or the backup store.
+//! `docs/metrics.md` is generated from the definitions. No name, label or value contains a secret (S19).
 
 mod samples;
 mod table;
@@ -20,13 +19,13 @@ use prometheus_client::encoding::{DescriptorEncoder, MetricEncoder, NoLabelSet};
 use prometheus_client::metrics::MetricType;
 use prometheus_client::registry::Registry;
 use samples::Sample;
-pub(crate) use samples::is_ready;
+pub(crate) use samples::{is_ready, lag};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// What the mind publishes.
+/// The state that the reconciler publishes for status requests and scrapes.
 #[derive(Clone, Debug)]
 pub struct Picture {
     /// When.
@@ -37,17 +36,6 @@ pub struct Picture {
     pub numbers: Arc<Numbers>,
     /// Each decision that speaks now, and whether it `acts` or `waits`.
     pub verdicts: Vec<(&'static str, &'static str)>,
-}
-
-impl Picture {
-    /// What people are shown now, with the age of what they see.
-    pub(crate) fn shown(&self) -> StatusReply {
-        let mut shown = StatusReply { age_seconds: self.at.elapsed().as_secs(), ..self.status.clone() };
-        if let (Some(store), Some(lag)) = (&mut shown.store, samples::lag(self, Timestamp::now())) {
-            (store.lag_revisions, store.lag_seconds) = (Some(lag.revisions), lag.seconds);
-        }
-        shown
-    }
 }
 
 impl Default for Picture {

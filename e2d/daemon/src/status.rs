@@ -1,6 +1,17 @@
-//! Node and cluster status: collected from the running daemon, or from disk when it is down.
+//! Node and cluster status: collect, assess, render.
+//!
+//! [`live`] builds a `StatusReply` in the daemon, and [`offline`] builds one from disk when the daemon is down.
+//! [`health`] and [`render`] are pure functions of that reply.
 
 mod advice;
 pub(crate) mod backups;
+pub(crate) mod code;
+mod convert;
+pub(crate) mod disk;
+pub(crate) mod health;
 pub(crate) mod live;
+mod members;
 pub(crate) mod offline;
+pub(crate) mod render;
+pub(crate) mod text;
+pub(crate) mod watch;

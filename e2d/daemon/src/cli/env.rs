@@ -1,16 +1,19 @@
-//! `e2d env`: the variables with which etcdctl reaches the cluster.
+//! `e2d env`: environment variables that point etcdctl at the cluster.
 //!
-//! The members come from the daemon; when it is down, from what the disk remembers of them; when that is
-//! nothing, this node alone is named. The certificates come from the configuration that this verb was given,
-//! else from the daemon's. Nothing is asked of etcd, and no key is read: they are only named.
+//! Endpoints come from the daemon, then from the member list on disk, then from this node's configuration.
+//! Certificate paths come from this command's configuration, then from the daemon. No key is read, and etcd is not
+//! contacted.
 
-use super::client::EnvArgs;
-use super::disk;
 use super::exit::{Exit, Failure};
 use super::output::{Format, json, print};
+use super::rpc;
+use super::site::SiteArgs;
 use crate::admin::v1::StatusReply;
 use crate::config::{self, KeyPair, Reach};
+use crate::status::code::Code;
+use crate::status::disk;
 use camino::{Utf8Path, Utf8PathBuf};
+use clap::Args;
 use e2d_core::memory::Recall;
 use std::fmt::Write as _;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
@@ -18,18 +21,30 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 /// The variables, in the order in which they are printed.
 type Variables = Vec<(&'static str, String)>;
 
-/// What etcdctl would also heed, and what is not so here.
+/// The TLS variables of etcdctl.
 const TLS: [&str; 3] = ["ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"];
 
-/// Why no variables can be named.
+/// Why the variables cannot be printed.
 #[derive(Debug, thiserror::Error)]
 enum EnvError {
-    /// Members take certificates, and the configuration names none.
-    #[error("the members take certificates, and ca-cert, server-cert and server-key are not all configured here")]
+    /// etcd uses TLS, and no certificate is configured.
+    #[error("etcd requires a client certificate, but ca-cert, server-cert or server-key is not set")]
     NoCertificates,
-    /// A path cannot be written for a shell.
-    #[error("{0:?} cannot be written for a shell")]
+    /// A value contains a NUL byte.
+    #[error("cannot quote {0:?} for a shell")]
     NotForAShell(String),
+}
+
+/// Arguments of `e2d env`.
+#[derive(Debug, Clone, Args)]
+#[command(after_help = "Example:\n  eval \"$(e2d env)\" && etcdctl member list")]
+pub struct EnvArgs {
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub site: SiteArgs,
+    /// Output format; `table` prints shell commands
+    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    pub output: Format,
 }
 
 impl EnvArgs {
@@ -38,7 +53,7 @@ impl EnvArgs {
         let given = self.site.given(std::env::vars_os()).read_file().map_err(config::Refused::from)?;
         let mut reach = config::reach(&given)?;
         let socket = self.site.socket(&reach.site);
-        let endpoints = match super::ask::once(&socket) {
+        let endpoints = match rpc::block_on(rpc::status(&socket)) {
             Ok(reply) => {
                 if let (None, Some(files)) = (&reach.authority, &reply.client_files) {
                     reach.authority = Some(files.authority.clone().into());
@@ -47,16 +62,16 @@ impl EnvArgs {
                 }
                 of_daemon(&reply, &reach)
             }
-            // Whatever is wrong with the daemon, the variables serve to look past it.
+            // etcdctl is needed most when the daemon is broken.
             Err(_) => of_disk(&disk::recall(&reach.site.data_dir)?, &reach),
         };
         let endpoints = if endpoints.is_empty() { vec![own(&reach)] } else { endpoints };
         let variables = variables(&endpoints, &reach).map_err(|error| {
-            let hint = "name the daemon's configuration by --config FILE or the variable E2D_CONFIG";
-            Failure::with_hint(Exit::BadConfiguration, error, hint)
+            let hint = "pass the daemon's configuration with --config FILE or E2D_CONFIG";
+            Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::ClientCertificateMissing)
         })?;
         print(&match self.output {
-            Format::Table => for_shell(&variables).map_err(Failure::failed)?,
+            Format::Table => for_shell(&variables).map_err(|error| Failure::failed(error).reason("OutputFailed"))?,
             Format::Json => {
                 let object: serde_json::Map<_, _> =
                     variables.into_iter().map(|(name, value)| (name.to_owned(), value.into())).collect();
@@ -66,29 +81,29 @@ impl EnvArgs {
     }
 }
 
-/// The voters that have run: a learner refuses most of what etcdctl asks.
+/// Client URLs of the started voters. A learner rejects most etcdctl requests.
 fn of_daemon(reply: &StatusReply, reach: &Reach) -> Vec<String> {
     let voters = reply.members.iter().filter(|member| member.started && !member.learner);
     let url = |member: &crate::admin::v1::Member| match member.client_url.as_str() {
-        "" => beside(&member.peer_url, reach),
-        told => Some(told.to_owned()),
+        "" => client_url(&member.peer_url, reach),
+        url => Some(url.to_owned()),
     };
     voters.filter_map(url).collect()
 }
 
 fn of_disk(recall: &Recall, reach: &Reach) -> Vec<String> {
-    recall.last_members().iter().filter_map(|member| beside(&member.peer_url, reach)).collect()
+    recall.last_members().iter().filter_map(|member| client_url(&member.peer_url, reach)).collect()
 }
 
-/// Where clients reach the member with this peer URL, if its ports are those of this node.
-fn beside(peer_url: &str, reach: &Reach) -> Option<String> {
+/// Derives a client URL from a peer URL, assuming the same client port as on this node.
+fn client_url(peer_url: &str, reach: &Reach) -> Option<String> {
     let url: e2d_etcd::launch::Url = peer_url.parse().ok()?;
     let scheme = if url.is_tls() { "https" } else { "http" };
     let host = url.authority().rsplit_once(':').map_or(url.host(), |(host, _)| host);
     Some(format!("{scheme}://{host}:{}", reach.client_port))
 }
 
-/// This node, as the configuration has it. etcd listens on the loopback in any case.
+/// This node's configured client URL. etcd always listens on loopback.
 fn own(reach: &Reach) -> String {
     let scheme = if reach.authority.is_some() { "https" } else { "http" };
     let address = SocketAddr::new(reach.host.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), reach.client_port);
@@ -107,14 +122,14 @@ fn variables(endpoints: &[String], reach: &Reach) -> Result<Variables, EnvError>
     Ok(variables)
 }
 
-/// The client's certificate that `e2d pki gencerts` makes beside the server's, if it is there. The
-/// server's own will do else: it is good for both sides.
+/// Finds the client certificate that `e2d pki gencerts` writes next to the server certificate. The latter is the
+/// fallback: it also allows client authentication.
 fn of_client(server_cert: &Utf8Path) -> Option<(Utf8PathBuf, Utf8PathBuf)> {
     let pair = (server_cert.with_file_name("client.crt"), server_cert.with_file_name("client.key"));
     (pair.0.is_file() && pair.1.is_file()).then_some(pair)
 }
 
-/// Lines for a POSIX shell. What an earlier cluster left in the shell is taken away.
+/// Renders POSIX shell commands. Unsets TLS variables left over from another cluster.
 fn for_shell(variables: &Variables) -> Result<String, EnvError> {
     let mut text = String::new();
     for (name, value) in variables {
@@ -188,7 +203,7 @@ mod tests {
         assert_eq!(of_disk(&Recall::default(), &reach()), Vec::<String>::new());
     }
 
-    /// Whatever a path holds, the shell sees that path and runs nothing.
+    /// Shell metacharacters in a path are quoted, never executed.
     #[test]
     fn a_shell_reads_back_what_was_meant() {
         let variables = variables(&["https://10.0.0.1:2379".into()], &keyed()).unwrap();

@@ -1,4 +1,4 @@
-//! What holds for the whole command line.
+//! Tests of argument parsing across all commands.
 
 use super::*;
 use crate::config::{Problem, RouteError};

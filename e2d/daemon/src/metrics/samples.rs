@@ -1,7 +1,7 @@
-//! From a picture to samples. Pure.
+//! Converts the published state to metric samples.
 
 use super::Picture;
-use crate::degraded::Code;
+use crate::degraded;
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
 
@@ -78,7 +78,7 @@ pub(super) fn of(picture: &Picture, now: Timestamp) -> Vec<Sample> {
     cluster(&mut samples, picture);
     plan(&mut samples, picture);
     backups(&mut samples, picture, now);
-    for reason in Code::ALL.map(Code::name) {
+    for reason in degraded::reasons() {
         let holds = picture.status.degraded.iter().any(|condition| condition.reason == reason);
         samples.labelled("e2d_degraded", vec![("reason", reason)], u64::from(holds));
     }
@@ -197,15 +197,15 @@ fn backups(samples: &mut Samples, picture: &Picture, now: Timestamp) {
 }
 
 /// What would be lost if all disks were lost now.
-pub(super) struct Lag {
+pub(crate) struct Lag {
     /// How many revisions.
-    pub(super) revisions: i64,
+    pub(crate) revisions: i64,
     /// For how long the store has lacked them, if that is known.
-    pub(super) seconds: Option<f64>,
+    pub(crate) seconds: Option<f64>,
 }
 
 /// How far the store is behind the cluster; `None` where this node does not know.
-pub(super) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
+pub(crate) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
     let (status, numbers) = (&picture.status, &picture.numbers);
     let store = status.store.as_ref().filter(|store| store.verified > 0)?;
     let epoch = status.lineage.as_ref().map(|lineage| lineage.epoch);

@@ -1,4 +1,4 @@
-//! The table of metrics.
+//! Metric definitions, and the reference page generated from them.
 
 use std::fmt::Write as _;
 
@@ -34,116 +34,144 @@ const fn counter(name: &'static str, labels: &'static [&'static str], help: &'st
 
 /// All metrics, in the order in which they are printed.
 pub const ALL: &[Metric] = &[
-    gauge("e2d_build_info", &["version", "etcd_version"], "Always 1: the versions of e2d and of its etcd"),
-    gauge("process_start_time_seconds", &[], "When this e2d began, in seconds since 1970"),
-    gauge("e2d_ready", &[], "1 if a linearizable read through this node's etcd worked lately and clients reach it"),
-    gauge("e2d_degraded", &["reason"], "1 for each condition that `e2d status` lists as degraded, else 0"),
-    gauge("e2d_etcd_state", &["state"], "1 for what etcd does: stopped, gated (reached by e2d alone) or open"),
+    gauge("e2d_build_info", &["version", "etcd_version"], "Versions of e2d and etcd; always 1"),
+    gauge("process_start_time_seconds", &[], "Start time of the daemon, as Unix time"),
+    gauge("e2d_ready", &[], "1 if the local etcd is open to clients and a recent linearizable read succeeded"),
+    gauge(
+        "e2d_degraded",
+        &["reason"],
+        "1 while the condition with this reason code is active, else 0; covers only some of the causes that `e2d status` reports",
+    ),
+    gauge("e2d_etcd_state", &["state"], "1 for the current etcd state: stopped, gated (closed to clients) or open"),
     gauge("e2d_role", &["role"], "1 for this node's role: none, learner, follower or leader"),
-    gauge("e2d_phase", &["phase"], "1 for where the disk stands: empty, founding, joining, member, sealed, abandoned"),
-    counter("e2d_etcd_exits_total", &[], "How often etcd ended, for whatever reason"),
-    gauge("e2d_epoch", &[], "The epoch of the lineage; absent while none is known"),
-    gauge("e2d_raft_term", &[], "Raft's term; absent while etcd does not answer"),
-    gauge("e2d_raft_index", &[], "The raft index that etcd has applied; absent while it does not answer"),
-    gauge("e2d_revision", &[], "The revision of etcd's store; absent while it does not answer"),
+    gauge(
+        "e2d_phase",
+        &["phase"],
+        "1 for the current node phase: empty, founding, joining, member, sealed or abandoned",
+    ),
+    counter("e2d_etcd_exits_total", &[], "Number of etcd process exits, for any reason"),
+    gauge("e2d_epoch", &[], "Current epoch of the lineage; absent if unknown"),
+    gauge("e2d_raft_term", &[], "Raft term; absent if etcd does not respond"),
+    gauge("e2d_raft_index", &[], "Applied Raft index; absent if etcd does not respond"),
+    gauge("e2d_revision", &[], "Current etcd revision; absent if etcd does not respond"),
     gauge(
         "e2d_database_bytes",
         &[],
-        "The file of etcd's database; absent while etcd does not answer, as are the next three",
+        "Size of the etcd database file; all database metrics are absent if etcd does not respond",
     ),
-    gauge("e2d_database_used_bytes", &[], "What of it is in use; a defragmentation gives the rest back"),
-    gauge("e2d_database_quota_bytes", &[], "The size at which etcd takes no more writes; 0 for none"),
+    gauge("e2d_database_used_bytes", &[], "Database bytes in use; defragmentation reclaims the rest"),
+    gauge(
+        "e2d_database_quota_bytes",
+        &[],
+        "Database size at which etcd raises NOSPACE and rejects writes; 0 for no quota",
+    ),
     gauge(
         "e2d_database_full_seconds",
         &[],
-        "In how long it will be full if it goes on to grow as it did, in the last week at most; absent if that is not foreseen within a year",
+        "Estimated time until the quota is reached, from up to a week of growth; absent unless within a year",
     ),
     gauge(
         "e2d_defragmentation_seconds",
         &[],
-        "For how long the last member that was defragmented answered nothing; on the node that saw to it; absent until then",
+        "Time that a member was unavailable in the last defragmentation run by this node; absent before the first",
     ),
-    gauge("e2d_members_wanted", &[], "How many members the cluster is to have"),
-    gauge("e2d_members", &["kind"], "Members as etcd lists them: voter, learner, or new (added and not started yet)"),
-    gauge("e2d_members_present", &[], "Members that the leader hears, itself included; on the leader's node only"),
+    gauge("e2d_members_wanted", &[], "Configured cluster size"),
+    gauge("e2d_members", &["kind"], "Number of etcd members by kind: voter, learner or new (added but not started)"),
+    gauge("e2d_members_present", &[], "Number of members in contact with the leader, including itself; leader only"),
     gauge(
         "e2d_members_in_doubt",
         &[],
-        "Members whose keyspace is not that of a majority, in two comparisons; on the leader's node only",
+        "Number of members whose keyspace differed from the majority in two hash comparisons; leader only",
     ),
     counter(
         "e2d_sums_total",
         &["result"],
-        "Comparisons of a member's keyspace with that of a majority, by result: equal or different",
+        "Keyspace hash comparisons of a member with the majority, by result: equal or different",
     ),
-    gauge("e2d_peers", &["state"], "Other nodes by what gossip holds of them: alive or dead"),
+    gauge("e2d_peers", &["state"], "Number of other nodes by gossip state: alive or dead"),
     gauge(
         "e2d_detection_seconds",
         &[],
-        "From the last packet of the last peer that died to its being held dead; absent until one died",
+        "Time from the last packet of the most recently failed peer until it was declared dead; absent before the first failure",
     ),
     gauge(
         "e2d_replacement_seconds",
         &[],
-        "From the last sign of life of the last replaced member to its successor's vote; absent until then; on the node that did it",
+        "Time from last contact with a failed member until its replacement became a voter, for the last replacement by this node; absent before the first",
     ),
-    gauge("e2d_hold_seconds", &[], "How much longer an operator holds all automatic acts; 0 if nobody does"),
-    gauge("e2d_plan", &["decision", "verdict"], "1 for each decision that speaks now, and whether it acts or waits"),
-    counter("e2d_plan_verdicts_total", &["decision", "verdict"], "How often a decision began to act or to wait"),
-    counter("e2d_acts_total", &["act", "outcome"], "Acts that ended, by kind and outcome: done or failed"),
-    gauge("e2d_store_usable", &[], "1 if the last look at the store worked; absent without a store"),
-    counter("e2d_store_errors_total", &[], "Looks at the store that failed"),
+    gauge("e2d_hold_seconds", &[], "Remaining time of the hold; 0 if there is none"),
+    gauge("e2d_plan", &["decision", "verdict"], "1 for each active decision, by verdict: acts or waits"),
+    counter(
+        "e2d_plan_verdicts_total",
+        &["decision", "verdict"],
+        "Number of times that a decision started acting or waiting",
+    ),
+    counter("e2d_acts_total", &["act", "outcome"], "Completed actions by kind and outcome: done or failed"),
+    gauge("e2d_store_usable", &[], "1 if the last poll of the backup store succeeded; absent without a store"),
+    counter("e2d_store_errors_total", &[], "Failed polls of the backup store"),
     gauge(
         "e2d_backup_archives",
         &["verified"],
-        "Archives in the store: verified or not (yes, no); absent without a store",
+        "Number of snapshots in the backup store, by whether they are verified: yes or no; absent without a store",
     ),
-    gauge("e2d_backup_verified_epoch", &[], "The epoch of the newest verified archive; absent while there is none"),
-    gauge(
-        "e2d_backup_verified_revision",
-        &[],
-        "The revision of the newest verified archive; absent while there is none",
-    ),
+    gauge("e2d_backup_verified_epoch", &[], "Epoch of the latest verified snapshot; absent if there is none"),
+    gauge("e2d_backup_verified_revision", &[], "Revision of the latest verified snapshot; absent if there is none"),
     gauge(
         "e2d_backup_verified_age_seconds",
         &[],
-        "How long ago the newest verified archive was taken, by the clocks of two machines; absent while there is none",
+        "Age of the latest verified snapshot, subject to clock skew; absent if there is none",
     ),
     gauge(
         "e2d_backup_reaches_revision",
         &[],
-        "The revision to which recorded changes lead on from the newest verified archive, as this node last saw it; absent while there is none",
+        "Latest revision restorable from a verified snapshot and its deltas, as last seen by this node; absent without a verified snapshot",
     ),
     gauge(
         "e2d_backup_lag_seconds",
         &[],
-        "What would be lost if all disks were lost now: 0 if the store has all that was written, else for how long it has not; on the node that records the changes. Without `delta-interval`, on all nodes, the age of the newest verified archive",
+        "Current RPO: time since the backup store last had every write, or 0 if it is up to date. Reported by the node that writes deltas; with deltas disabled (`delta-interval`), by every node, from the age of the latest verified snapshot",
     ),
-    gauge("e2d_backup_lag_revisions", &[], "How many revisions would be lost; where the one above is"),
     gauge(
-        "e2d_drill_age_seconds",
+        "e2d_backup_lag_revisions",
         &[],
-        "How long ago a backup was last restored for practice, by whichever node; absent until one was",
+        "Number of revisions not yet backed up; reported by the same nodes as `e2d_backup_lag_seconds`",
     ),
-    gauge("e2d_drill_passed", &[], "1 if it then held what the cluster held, 0 if not; absent until one was"),
+    gauge("e2d_drill_age_seconds", &[], "Time since the last restore drill on any node; absent before the first"),
+    gauge(
+        "e2d_drill_passed",
+        &[],
+        "1 if the data restored by the last drill matched the cluster, else 0; absent before the first",
+    ),
     gauge(
         "e2d_drill_seconds",
         &["step"],
-        "How long that took, which is how long a restore takes: to fetch the backup, to restore it, and to start etcd on it; absent if it went wrong",
+        "Duration of the last restore drill by step (fetch, restore, start), an estimate of restore time; absent if it failed",
     ),
     gauge(
         "e2d_certificate_expiry_timestamp_seconds",
         &["certificate"],
-        "When a certificate ends, in seconds since 1970: authority, server or peer; absent without keys",
+        "Expiry as Unix time, by certificate: authority (the CA), server or peer; absent without TLS",
     ),
-    counter("e2d_gossip_packets_total", &["direction"], "Gossip's datagrams and frames: in or out, good or bad"),
-    counter("e2d_gossip_bytes_total", &["direction"], "Their bytes"),
-    counter("e2d_gossip_rejected_total", &["reason"], "Packets, or parts of them, that were dropped, by reason"),
-    counter("e2d_gossip_suspicions_total", &[], "How often a peer was suspected to be dead"),
+    counter(
+        "e2d_gossip_packets_total",
+        &["direction"],
+        "Gossip datagrams and frames, including rejected ones, by direction: in or out",
+    ),
+    counter("e2d_gossip_bytes_total", &["direction"], "Gossip bytes by direction: in or out"),
+    counter("e2d_gossip_rejected_total", &["reason"], "Gossip packets dropped in whole or in part, by reason"),
+    counter("e2d_gossip_suspicions_total", &[], "Number of times that a peer was suspected of having failed"),
     counter("e2d_gossip_false_suspicions_total", &[], "Suspicions that the peer refuted"),
-    counter("e2d_gossip_false_deaths_total", &[], "Peers that were held dead and came back as the same process"),
-    counter("e2d_gossip_renewals_total", &[], "How often this node was held dead, and said that it is not"),
-    counter("e2d_gossip_freezes_total", &[], "How often this process noticed that it had not run for a while"),
+    counter(
+        "e2d_gossip_false_deaths_total",
+        &[],
+        "Peers that were declared dead and returned without having restarted",
+    ),
+    counter("e2d_gossip_renewals_total", &[], "Number of times that this node rejoined after being declared dead"),
+    counter(
+        "e2d_gossip_freezes_total",
+        &[],
+        "Number of times that the daemon detected that it had been suspended or starved of CPU",
+    ),
 ];
 
 /// The page that documents them.
@@ -151,12 +179,15 @@ pub const ALL: &[Metric] = &[
 pub fn page() -> String {
     let mut page = String::from(
         "# Metrics\n\n\
-         `http://127.0.0.1:7982/metrics` (`--metrics-addr`), as OpenMetrics text. Beside it: `/healthz` is 200 while e2d \
-         itself works, and `/readyz` is 200 only while clients can use this node's etcd: a linearizable read through \
-         it worked in the last seconds. `/metrics/etcd` passes etcd's own metrics on as they are. On an address beyond \
-         loopback, with keys, all of them take mutual TLS with any certificate of the etcd authority.\n\n\
-         What is not known is absent, never 0. This page is written by `e2d generate metrics`.\n\n\
-         | metric | type | labels | what it says |\n|---|---|---|---|\n",
+         e2d serves these endpoints at `http://127.0.0.1:7982` (`--metrics-addr`). On a non-loopback address with TLS \
+         configured, they require mutual TLS and accept any certificate from the etcd CA.\n\n\
+         | path | response |\n|---|---|\n\
+         | `/metrics` | The metrics below, in OpenMetrics format |\n\
+         | `/metrics/etcd` | etcd's own metrics, unmodified |\n\
+         | `/healthz` | 200 while the daemon's reconcile loop is running |\n\
+         | `/readyz` | 200 while the local etcd is open to clients and a recent linearizable read succeeded |\n\n\
+         Unknown values are omitted, never reported as 0. This page is generated by `e2d generate metrics`.\n\n\
+         | metric | type | labels | description |\n|---|---|---|---|\n",
     );
     for Metric { name, kind, labels, help } in ALL {
         let kind = if *kind == Kind::Gauge { "gauge" } else { "counter" };

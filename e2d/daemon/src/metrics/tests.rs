@@ -1,4 +1,4 @@
-//! The table, the page and the text say the same, and what is not known is absent.
+//! Checks that metric definitions, samples and docs agree, and that unknown values are omitted.
 
 use super::*;
 use crate::admin::v1::{Certificate, Database, Drill, Hold, Lineage, Member, Peer, Store};

@@ -10,21 +10,21 @@ use e2d_core::observe::ArchiveSeen;
 use jiff::Timestamp;
 use std::time::Duration;
 
-/// How far apart two moments are. A clock that was set back far makes that long too, and is no reason never to do a thing again.
+/// The absolute time between two timestamps, so that a clock set back does not postpone periodic work indefinitely.
 pub(crate) fn apart(one: Timestamp, other: Timestamp) -> Duration {
     one.duration_since(other).unsigned_abs()
 }
 
-/// The last drill with an archive of a lineage.
-pub(crate) fn last_drill(contents: &Contents, whose: Option<LineageId>, now: Timestamp) -> Option<Drilled> {
-    let ours = contents.archives.iter().filter(|listed| whose == Some(listed.archive.manifest.lineage));
+/// Finds the latest restore drill of a lineage.
+pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Timestamp) -> Option<Drilled> {
+    let ours = contents.archives.iter().filter(|listed| owner == Some(listed.archive.manifest.lineage));
     let drilled = ours.filter_map(|listed| Some((&listed.archive, listed.drill.as_ref()?)));
     let (archive, drill) = drilled.min_by_key(|(_, drill)| apart(now, drill.ended_at))?;
     Some(Drilled { archive: archive.id, epoch: archive.manifest.epoch, drill: drill.clone() })
 }
 
-/// The same, as it is shown.
-pub(super) fn shown_drill(drilled: &Drilled, now: Timestamp) -> v1::Drill {
+/// Converts a drill to its API message.
+pub(super) fn drill_status(drilled: &Drilled, now: Timestamp) -> v1::Drill {
     let Drilled { archive, drill, .. } = drilled;
     let seconds = |part: fn(&Took) -> u64| match &drill.result {
         DrillResult::Equal(took) => Some(Duration::from_millis(part(took)).as_secs_f64()),
@@ -42,9 +42,9 @@ pub(super) fn shown_drill(drilled: &Drilled, now: Timestamp) -> v1::Drill {
     }
 }
 
-/// What people are shown of the archives: of one cluster's, where it is known which is meant.
-pub(super) fn summary(archives: &[ArchiveSeen], whose: Option<&Lineage>) -> v1::Store {
-    let ours = || archives.iter().filter(|archive| whose.is_none_or(|lineage| archive.counts_for(lineage)));
+/// Summarizes the snapshots of a lineage, or all snapshots if the lineage is unknown.
+pub(super) fn summary(archives: &[ArchiveSeen], owner: Option<&Lineage>) -> v1::Store {
+    let ours = || archives.iter().filter(|archive| owner.is_none_or(|lineage| archive.counts_for(lineage)));
     let verified = || ours().filter(|archive| archive.verified);
     let newest = verified().max_by_key(|archive| (archive.epoch, archive.revision));
     v1::Store {

@@ -1,38 +1,59 @@
-//! What the world looks like to the people who ask.
+//! Builds the running daemon's status from the reconciler's world and plan.
 
 use super::advice::advice;
-use super::backups;
-use super::offline;
-use crate::admin::v1::{ClientFiles, Database, Failure, Hold, Member, Peer, StatusReply, Store};
-use crate::config::Security;
-use crate::degraded::Code;
-use crate::metrics::Numbers;
-use crate::run::context::Context;
-use crate::run::keys::Certificates;
+use super::convert::{self, condition, remembered};
+use super::{backups, health};
+use crate::admin::v1::{
+    Certificate, ClientFiles, Condition, Database, Failure, Hold, Member, Peer, StatusReply, Store,
+};
+use crate::config::{Config, Security};
+use crate::metrics::{self, Numbers, Picture};
 use camino::Utf8Path;
+use e2d_core::code::Code;
 use e2d_core::id::MemberId;
-use e2d_core::lineage::Recorded;
 use e2d_core::observe::{Gate, World};
 use e2d_core::plan::{Verdict, changes};
+use e2d_core::reason::Reason;
 use e2d_core::report::Report;
 use e2d_core::word::EtcdWord;
 use e2d_core::{cloud, lifecycle, safety};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
-/// What a person can do about a backup that failed when it was restored for practice.
-const UNFIT: &str = "a backup failed when it was restored for practice, and counts no more: see that another is taken, and whether one of \
-                     the members differs (`e2d members`); `e2d snapshot verify --drill` tries the newest at once";
+const DRILL_ADVICE: &str = "a backup failed its restore drill and no longer counts as verified; check that a new \
+    snapshot is taken, look for a diverged member with `e2d members`, then run `e2d snapshot verify --drill`";
 
-/// The picture of one moment.
-pub(crate) fn paint(context: &Context, world: &World, report: &Report, numbers: &Numbers) -> StatusReply {
+/// The parts of the status that are not in the core's world.
+pub(crate) struct Daemon<'a> {
+    pub(crate) config: &'a Config,
+    pub(crate) etcd_version: String,
+    pub(crate) store_url: Option<String>,
+    pub(crate) degraded: Vec<Condition>,
+    pub(crate) certificates: Vec<Certificate>,
+    pub(crate) advice: Vec<String>,
+}
+
+impl Picture {
+    /// Completes the published status with the fields that depend on the time of the request.
+    pub(crate) fn shown(&self) -> StatusReply {
+        let now = Timestamp::now();
+        let mut reply = StatusReply { age_seconds: self.at.elapsed().as_secs(), ..self.status.clone() };
+        if let (Some(store), Some(lag)) = (&mut reply.store, metrics::lag(self, now)) {
+            (store.lag_revisions, store.lag_seconds) = (Some(lag.revisions), lag.seconds);
+        }
+        StatusReply { health: Some(health::assess(&reply, now)), ..reply }
+    }
+}
+
+/// Builds the status that the reconciler publishes after each plan.
+pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, numbers: &Numbers) -> StatusReply {
     let status = world.status();
-    let said = |wanted: fn(&Verdict) -> bool| -> Vec<String> {
-        report.lines.iter().filter(|line| wanted(&line.verdict)).map(ToString::to_string).collect()
-    };
+    let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
+    let (waits, waiting) = waits(world, report).into_iter().unzip();
+    let drill_advice = numbers.drilled.as_ref().and_then(|last| last.drill.fault()).map(|_| DRILL_ADVICE.to_owned());
     StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
-        etcd_version: context.programs.known().version.to_string(),
+        etcd_version: daemon.etcd_version,
         node: world.node().map(|node| node.to_string()).unwrap_or_default(),
         name: world.name(),
         phase: lower(&world.state.phase),
@@ -47,39 +68,29 @@ pub(crate) fn paint(context: &Context, world: &World, report: &Report, numbers: 
         term: status.map_or(0, |status| status.term),
         index: status.map_or(0, |status| status.index),
         revision: status.map_or(0, |status| status.revision.0),
-        lineage: world.lineage().map(offline::shown),
+        lineage: world.lineage().map(convert::lineage),
         members: members(world, &numbers.in_doubt),
         peers: peers(world),
-        store: store(context, world, numbers),
-        acts: said(|verdict| matches!(verdict, Verdict::Act(_))),
-        waits: [said(|verdict| matches!(verdict, Verdict::Wait(_))), instance_waits(world)].concat(),
-        degraded: context.degraded.conditions(),
+        store: daemon.store_url.map(|url| store(url, world, numbers)),
+        acts: actions.map(ToString::to_string).collect(),
+        waits,
+        waiting,
+        health: None,
+        alarms: alarms(world),
+        members_wanted: u32::try_from(world.policy.size).unwrap_or(u32::MAX),
+        degraded: daemon.degraded,
         instance: world.me.instance.clone().unwrap_or_default(),
         zone: world.me.zone.clone().unwrap_or_default(),
-        failures: world
-            .failures
-            .iter()
-            .map(|(kind, failure)| Failure {
-                act: format!("{kind:?}"),
-                count: failure.count,
-                message: failure.message.clone(),
-            })
-            .collect(),
+        failures: failures(world, report),
         stopping: world.stopping,
         hold: world.hold.clone().map(Hold::from),
         client_url: world.me.client_url.clone(),
-        client_files: files(context),
-        advice: advice(world, report)
-            .into_iter()
-            .chain(context.former())
-            .chain(context.lacks.clone())
-            .chain(context.degraded.messages(Code::LifecycleRuleDangerous))
-            .chain(numbers.drilled.as_ref().filter(|drilled| drilled.drill.fault().is_some()).map(|_| UNFIT.to_owned()))
-            .collect(),
+        client_files: client_files(daemon.config),
+        advice: advice(world, report).into_iter().chain(daemon.advice).chain(drill_advice).collect(),
         down: false,
         age_seconds: 0,
         data: String::new(),
-        certificates: context.certificates.as_ref().map(Certificates::shown).unwrap_or_default(),
+        certificates: daemon.certificates,
         database: world.space().map(|space| Database {
             bytes: space.file_bytes,
             used_bytes: space.used_bytes,
@@ -89,21 +100,52 @@ pub(crate) fn paint(context: &Context, world: &World, report: &Report, numbers: 
     }
 }
 
-/// Describes what this node waits for from EC2, and its own termination.
-fn instance_waits(world: &World) -> Vec<String> {
-    if world.terminating.is_some() && world.stopping {
-        return vec!["termination: this instance is being terminated".to_owned()];
-    }
-    let own = lifecycle::delay(world).map(|delay| format!("termination: {delay}"));
-    let unhealthy = lifecycle::unhealthy_instances(world).into_iter().map(|id| {
-        format!("etcd on instance {id} is not serving, which holds up launch hooks. Fix it, or terminate the instance")
+/// Lists the waits of the plan, of EC2 and of this instance's termination, each as text and with its code.
+fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
+    let planned = report.lines.iter().filter_map(|line| match &line.verdict {
+        Verdict::Wait(reason) => Some((line.to_string(), condition(reason.code(), reason.to_string()))),
+        _ => None,
     });
-    cloud::explain(world).into_iter().chain(unhealthy).map(|line| format!("ec2: {line}")).chain(own).collect()
+    let wait = |topic: &str, code: Code, message: String| (format!("{topic}: {message}"), condition(code, message));
+    if world.terminating.is_some() && world.stopping {
+        let message = "this instance is being terminated".to_owned();
+        return planned.chain([wait("termination", Code::ShuttingDown, message)]).collect();
+    }
+    let unhealthy = lifecycle::unhealthy_instances(world).into_iter().map(|id| {
+        let remedy = "fix it, or terminate the instance";
+        (Code::MemberUnhealthy, format!("etcd on instance {id} is not serving, which blocks launch hooks; {remedy}"))
+    });
+    let ec2 = cloud::waits(world).into_iter().chain(unhealthy).map(|(code, message)| wait("ec2", code, message));
+    let own = lifecycle::delay(world).map(|delay| wait("termination", delay.code(), delay.to_string()));
+    planned.chain(ec2).chain(own).collect()
 }
 
-/// A server's certificate serves its clients too: it is issued for both.
-fn files(context: &Context) -> Option<ClientFiles> {
-    let Security::Keys(keys) = context.config.network.security() else { return None };
+/// A failure is kept until its action succeeds, even if the plan no longer needs that action.
+fn failures(world: &World, report: &Report) -> Vec<Failure> {
+    let failures = world.failures.iter().map(|(kind, failure)| Failure {
+        act: format!("{kind:?}"),
+        count: failure.count,
+        message: failure.message.clone(),
+        reason: kind.code().to_string(),
+        retrying: report.lines.iter().any(|line| match &line.verdict {
+            Verdict::Act(action) => action.kind() == *kind,
+            Verdict::Wait(Reason::Backoff { message, .. }) => *message == failure.message,
+            _ => false,
+        }),
+    });
+    failures.collect()
+}
+
+/// Lists etcd's alarms, if it has responded recently.
+fn alarms(world: &World) -> Vec<String> {
+    let alarms = [("CORRUPT", world.etcd.accord.alarm), ("NOSPACE", !world.etcd.full.is_empty())];
+    let raised = alarms.into_iter().filter(|(_, is_raised)| *is_raised && world.status().is_some());
+    raised.map(|(name, _)| name.to_owned()).collect()
+}
+
+/// The server certificate also allows client authentication.
+fn client_files(config: &Config) -> Option<ClientFiles> {
+    let Security::Keys(keys) = config.network.security() else { return None };
     let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).to_string();
     Some(ClientFiles {
         authority: absolute(&keys.ca_cert),
@@ -143,39 +185,27 @@ fn members(world: &World, in_doubt: &BTreeSet<MemberId>) -> Vec<Member> {
     listed.value.iter().map(member).collect()
 }
 
-/// A member of whom nobody says more than that it is one.
-pub(crate) fn remembered(recorded: &Recorded) -> Member {
-    Member {
-        id: recorded.member.to_string(),
-        peer_url: recorded.peer_url.clone(),
-        learner: recorded.learner,
-        started: recorded.started,
-        remembered: true,
-        ..Member::default()
-    }
-}
-
 fn client_url(world: &World, member: &e2d_core::observe::Member) -> String {
     if world.state.place.is_some_and(|place| place.member == member.id) {
         return world.me.client_url.clone();
     }
-    let told = member.node().and_then(|node| world.peers.get(&node)?.word.as_ref());
-    told.map(|word| word.client_url.clone()).unwrap_or_default()
+    let reported = member.node().and_then(|node| world.peers.get(&node)?.word.as_ref());
+    reported.map(|state| state.client_url.clone()).unwrap_or_default()
 }
 
 fn peers(world: &World) -> Vec<Peer> {
-    let shown = |(node, peer): (&e2d_core::id::NodeId, &e2d_core::observe::Peer)| {
-        let said = peer.word.as_ref();
-        let client_url = said.map(|word| word.client_url.clone()).unwrap_or_default();
-        let come = said.and_then(|word| word.progress).unwrap_or_default();
+    let convert = |(node, peer): (&e2d_core::id::NodeId, &e2d_core::observe::Peer)| {
+        let reported = peer.word.as_ref();
+        let client_url = reported.map(|state| state.client_url.clone()).unwrap_or_default();
+        let progress = reported.and_then(|state| state.progress).unwrap_or_default();
         Peer {
             node: node.to_string(),
             address: peer.addr.to_string(),
             alive: peer.alive,
-            name: said.map(|word| word.name.clone()).unwrap_or_default(),
-            phase: said.map(|word| lower(&word.phase)).unwrap_or_default(),
-            etcd: said
-                .map(|word| match word.etcd {
+            name: reported.map(|state| state.name.clone()).unwrap_or_default(),
+            phase: reported.map(|state| lower(&state.phase)).unwrap_or_default(),
+            etcd: reported
+                .map(|state| match state.etcd {
                     EtcdWord::Stopped => "stopped",
                     EtcdWord::Gated => "gated",
                     EtcdWord::Open => "open",
@@ -183,36 +213,37 @@ fn peers(world: &World) -> Vec<Peer> {
                 .unwrap_or_default()
                 .to_owned(),
             client_url,
-            term: come.term,
-            index: come.index,
-            revision: come.revision.0,
+            term: progress.term,
+            index: progress.index,
+            revision: progress.revision.0,
+            serves: reported.map(|_| progress.serves),
         }
     };
-    world.peers.iter().map(shown).collect()
+    world.peers.iter().map(convert).collect()
 }
 
-fn store(context: &Context, world: &World, numbers: &Numbers) -> Option<Store> {
-    let url = context.store.as_ref()?.describe();
-    let trouble = world.trouble.as_ref().map(|seen| seen.value.to_string());
+fn store(url: String, world: &World, numbers: &Numbers) -> Store {
+    let trouble = world.trouble.as_ref().map(|seen| &seen.value);
     let view = world.store.as_ref().map(|seen| &seen.value);
     let archives = view.map(|view| view.archives.as_slice()).unwrap_or_default();
-    // Clocks of two machines may make it negative.
+    // Clock skew can make the age negative.
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
     let store = backups::summary(archives, world.lineage());
-    let is_cut_off = changes::recording(world).is_some() && !changes::leads_on(world);
-    let cut_off = || is_cut_off.then(|| "their record was cut off, and begins anew with the next archive".to_owned());
-    let not_recorded = Some(numbers.not_recorded.clone()).filter(|why| !why.is_empty()).or_else(cut_off);
-    // What this node has recorded itself it knows before it looks again.
+    let is_broken = changes::recording(world).is_some() && !changes::leads_on(world);
+    let broken = || is_broken.then(|| "the delta chain is broken until the next snapshot".to_owned());
+    let not_recorded = Some(numbers.not_recorded.clone()).filter(|why| !why.is_empty()).or_else(broken);
+    // Count the deltas that this node wrote since it last polled the store.
     let recorded = numbers.changes.map_or(0, |changes| changes.through.0);
-    Some(Store {
+    Store {
         url,
-        trouble: trouble.unwrap_or_default(),
+        trouble: trouble.map(ToString::to_string).unwrap_or_default(),
+        reason: trouble.map(|trouble| trouble.code().to_string()).unwrap_or_default(),
         left_out: numbers.left_out,
         closed: view.map_or(0, |view| u32::try_from(view.closed.len()).unwrap_or(u32::MAX)),
         not_recorded: not_recorded.unwrap_or_default(),
         newest_age_seconds: numbers.verified_at.map(age),
         reaches_revision: store.reaches_revision.max(recorded),
-        drill: numbers.drilled.as_ref().map(|drilled| backups::shown_drill(drilled, Timestamp::now())),
+        drill: numbers.drilled.as_ref().map(|drilled| backups::drill_status(drilled, Timestamp::now())),
         ..store
-    })
+    }
 }

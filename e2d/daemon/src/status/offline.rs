@@ -1,117 +1,121 @@
-//! What can be said of a node whose daemon does not answer: what its disk and its store show.
+//! Builds a status from the data directory and the backup store when the daemon does not respond.
 //!
-//! It reads, and changes nothing: no lock is taken, and a store whose folder is not there is not made. What
-//! is missing or cannot be read is said in words; nothing of it is guessed.
+//! Read-only: takes no lock and creates no directory. Anything unreadable is reported, never guessed.
 
-use super::backups;
-use crate::admin::v1::{Lineage, StatusReply, Store};
+use super::code::Code;
+use super::convert::{self, condition};
+use super::{backups, disk};
+use crate::admin::v1::{StatusReply, Store};
 use crate::config::Site;
 use crate::config::store::StoreUrl;
-use crate::run::context;
-use crate::run::describe::{chain, trouble};
-use crate::run::files::{self, Files};
+use crate::disk::files::{self, Files};
+use crate::disk::{inspect, mount};
+use crate::run::code::Code as Run;
+use crate::store::{archives, trouble};
 use camino::Utf8Path;
 use e2d_backup::{catalogue, lineage};
+use e2d_core::code::Code as Core;
 use e2d_core::hold::Standing;
-use e2d_core::lineage::Lineage as Object;
+use e2d_core::lineage::{Lineage, Recorded};
+use e2d_core::memory::Recall;
+use e2d_core::observe::Trouble;
 use e2d_core::time::Moment;
 use e2d_etcd::child;
 use e2d_etcd::datadir::{self, Contents};
+use e2d_support::error::chain;
 use std::time::Duration;
 
-/// How long the store may take.
-const STORE_WITHIN: Duration = Duration::from_secs(10);
+const STORE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What is there, or `None` if nothing of e2d's is.
-pub(crate) async fn look(site: &Site) -> Option<StatusReply> {
+// Sources of a saved member list.
+pub(crate) const FROM_DISK: &str = "last known list, from the data directory";
+const FROM_LINEAGE: &str = "last known list, from the local copy of the lineage object";
+const FROM_STORE: &str = "last known list, from the backup store (newer than the local one)";
+const UNKNOWN: &str = "unknown";
+
+/// Returns the status and the source of its member list, or `None` if there is no data directory.
+/// `cause` is why the daemon did not respond.
+pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> Option<(StatusReply, &'static str)> {
     let data_dir = camino::absolute_utf8(&site.data_dir).ok()?;
-    let home = datadir::home(&data_dir);
-    let unmounted = crate::run::mount::look(site).err();
+    let unmounted = mount::check(site).err();
     if !data_dir.exists() && unmounted.is_none() {
         return None;
     }
-    let store = store(site).await;
-    let url = site.store.clone();
-    let disk = tokio::task::spawn_blocking(move || disk(&data_dir, &home, &url)).await.ok()?;
-    let (why, data) = match unmounted {
-        None => {
-            ("the daemon does not run: nothing is supervised, backed up or healed on this node".to_owned(), disk.data)
+    let url = if is_store_known { site.store.clone() } else { StoreUrl::None };
+    let (store, stored) = read_store(&Site { store: url.clone(), ..site.clone() }).await.unzip();
+    let mut reply = tokio::task::spawn_blocking(move || read_disk(&data_dir, &url)).await.ok()?;
+    let cause = match (unmounted, cause) {
+        // A daemon that waits for its disk has no socket, and the bare mount point says nothing about the data.
+        (Some(missing), _) => {
+            "unknown: the data disk is not mounted".clone_into(&mut reply.data);
+            let message = format!("the data disk is not mounted: {missing}; e2d waits for it before starting etcd");
+            condition(Run::DataDiskMissing, message)
         }
-        // What lies where the disk is not mounted tells nothing of it, and a daemon that waits for it has no socket.
-        Some(missing) => {
-            let why =
-                format!("the data disk is not there: {missing}; until it is, e2d starts nothing and answers nobody");
-            (why, "not seen: its disk is not there".to_owned())
-        }
+        (None, Code::DaemonDown) => condition(cause, "e2d is not running; this node does no backups or repairs"),
+        (None, Code::SocketAccessDenied) => condition(cause, "permission denied on the daemon's socket"),
+        (None, _) => condition(cause, "the daemon accepts connections but does not respond"),
     };
-    let waits = std::iter::once(why).chain(disk.waits).collect();
-    Some(StatusReply { store, waits, data, ..disk })
+    reply.waiting.insert(0, cause);
+    if !is_store_known {
+        let message = "this node's backup store is unknown; pass --config FILE or set E2D_SNAPSHOT_URL";
+        reply.waiting.push(condition(Code::StoreUnknown, message));
+    }
+    // `read_disk` has already reported an unreadable file.
+    let recall = disk::recall(&site.data_dir).unwrap_or_default();
+    let (recorded, source) = members(&recall, stored.flatten().as_ref());
+    let members = recorded.iter().map(convert::remembered).collect();
+    let waits = reply.waiting.iter().map(|wait| wait.message.clone()).collect();
+    Some((StatusReply { members, store, waits, ..reply }, source))
 }
 
-fn disk(data_dir: &Utf8Path, home: &Utf8Path, store: &StoreUrl) -> StatusReply {
-    let mut waits = Vec::new();
-    let blank = StatusReply {
+fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
+    let (etcd, problem) = match child::user_of(data_dir) {
+        Ok(None) => ("stopped", None),
+        Ok(Some(user)) => {
+            let message = format!("etcd is still running: {user} is using this data directory");
+            ("open", Some(condition(Code::MemberUnsupervised, message)))
+        }
+        Err(error) => {
+            let message = format!("cannot check whether etcd is running: {}", chain(&error));
+            ("stopped", Some(condition(Core::DataDirInaccessible, message)))
+        }
+    };
+    let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         down: true,
         role: "none".to_owned(),
-        data: data(data_dir, store),
+        etcd: etcd.to_owned(),
+        data: describe_data(data_dir, store),
+        waiting: problem.into_iter().collect(),
         ..StatusReply::default()
     };
-    let etcd = match child::user_of(data_dir) {
-        Ok(None) => "stopped",
-        Ok(Some(user)) => {
-            waits.push(format!("etcd is left alone: {user} still serves from this disk"));
-            "open"
-        }
-        Err(error) => {
-            waits.push(format!("whether etcd runs cannot be seen: {}", chain(&error)));
-            "stopped"
-        }
-    };
-    let blank = StatusReply { etcd: etcd.to_owned(), ..blank };
-    let Files { identity, state, recall, hold } = match files::load(home) {
+    let Files { identity, state, recall, hold } = match files::load(&datadir::home(data_dir)) {
         Ok(files) => files,
         Err(error) => {
-            waits.push(chain(&error));
-            return StatusReply { waits, ..blank };
+            reply.waiting.push(condition(Run::StateFileUnreadable, chain(&error)));
+            return reply;
         }
     };
     let mut standing = Standing::default();
-    if let Some(order) = hold {
-        standing.take(order, Moment::default());
+    if let Some(hold) = hold {
+        standing.take(hold, Moment::default());
     }
     StatusReply {
         node: identity.map(|identity| identity.node.to_string()).unwrap_or_default(),
         phase: format!("{:?}", state.phase).to_lowercase(),
-        lineage: recall.lineage.as_ref().map(shown),
+        lineage: recall.lineage.as_ref().map(convert::lineage),
         hold: standing.hold(Moment::default()).map(Into::into),
-        waits,
-        ..blank
+        ..reply
     }
 }
 
-/// A lineage object, for people.
-pub(super) fn shown(object: &Object) -> Lineage {
-    Lineage {
-        id: object.lineage.to_string(),
-        epoch: object.epoch.0,
-        state: object.state.to_string(),
-        seq: object.seq,
-        cluster: object.cluster_id().to_string(),
-        ending: object.ending.as_ref().map(ToString::to_string).unwrap_or_default(),
-        archive: object.pinned.map(|pinned| pinned.archive.to_string()).unwrap_or_default(),
-        revision: object.pinned.map_or(0, |pinned| pinned.revision.0),
-    }
-}
-
-/// What the data directory holds, in a sentence.
-fn data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
-    match context::inspect(data_dir, store) {
-        Ok(Contents::Absent | Contents::Empty) => "no data of etcd".to_owned(),
+fn describe_data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
+    match inspect(data_dir, store) {
+        Ok(Contents::Absent | Contents::Empty) => "no etcd data".to_owned(),
         Ok(Contents::Member(data)) => {
-            let version = data.cluster_version.map(|(major, minor)| format!(", of etcd {major}.{minor}"));
+            let version = data.cluster_version.map(|(major, minor)| format!(", etcd {major}.{minor}"));
             format!(
-                "member {} of cluster {}, up to term {}, index {}{}",
+                "member {} of cluster {}, term {}, index {}{}",
                 data.member,
                 data.cluster,
                 data.last.term.max(data.hard_state.term),
@@ -119,38 +123,128 @@ fn data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
                 version.unwrap_or_default()
             )
         }
-        Ok(Contents::Unlogged { database_bytes }) => {
-            format!("a database of {database_bytes} bytes and no log beside it")
-        }
-        Ok(Contents::Damaged(damage)) => format!("damaged data: {damage}"),
-        Ok(Contents::Foreign { names }) => format!("{}, which is not etcd's", names.join(", ")),
-        Ok(Contents::OtherOwner { path, uid }) => format!("{path} belongs to user {uid}"),
+        Ok(Contents::Unlogged { database_bytes }) => format!("a database of {database_bytes} bytes without a WAL"),
+        Ok(Contents::Damaged(damage)) => format!("corrupt data: {damage}"),
+        Ok(Contents::Foreign { names }) => format!("files that do not belong to etcd: {}", names.join(", ")),
+        Ok(Contents::OtherOwner { path, uid }) => format!("{path} is owned by uid {uid}"),
         Err(error) => chain(&error),
     }
 }
 
-/// What the store shows. It is not asked whose it is: that takes keys.
-async fn store(site: &Site) -> Option<Store> {
+/// Summarizes the backup store and returns its lineage object. Ownership is not verified: that needs the cluster's key.
+async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
     let store = crate::store::open(site).ok()??;
     let keys = crate::store::keys(site).unwrap_or_default();
-    let seen = async {
-        let object = lineage::read(&*store).await.map_err(|error| trouble(&error).to_string())?;
-        let object = object.map(|object| Object::decode(&object.bytes).map_err(|error| chain(&error))).transpose()?;
-        let contents = catalogue::read(&store, &keys).await.map_err(|error| trouble(&error).to_string())?;
-        Ok::<_, String>((object, contents))
-    };
-    let seen = tokio::time::timeout(STORE_WITHIN, seen).await.unwrap_or_else(|_| Err("no answer".to_owned()));
-    let url = store.describe();
-    Some(match seen {
-        Err(trouble) => Store { url, trouble, ..Store::default() },
-        Ok((object, contents)) => {
-            let whose = object.as_ref().map(|(object, _)| object.lineage);
-            let shown_archives =
-                backups::summary(&crate::run::describe::archives(&contents), object.as_ref().map(|(object, _)| object));
-            let now = jiff::Timestamp::now();
-            let drill = backups::last_drill(&contents, whose, now).map(|drilled| backups::shown_drill(&drilled, now));
-            let closed = u32::try_from(contents.unreadable.len()).unwrap_or(u32::MAX);
-            Store { url, lineage: object.map(|(object, _)| shown(&object)), drill, closed, ..shown_archives }
+    let mut stored = None;
+    let read = async {
+        if let Some(object) = lineage::read(&*store).await.map_err(|error| trouble(&error))? {
+            stored = Some(Lineage::decode(&object.bytes).map_err(|error| Trouble::Malformed(chain(&error)))?.0);
         }
-    })
+        catalogue::read(&store, &keys).await.map_err(|error| trouble(&error))
+    };
+    let timed_out = |_| Err(Trouble::Unreachable(format!("timed out after {} s", STORE_TIMEOUT.as_secs())));
+    let contents = tokio::time::timeout(STORE_TIMEOUT, read).await.unwrap_or_else(timed_out);
+    let url = store.describe();
+    let summary = match contents {
+        Err(error) => Store { url, trouble: error.to_string(), reason: error.code().to_string(), ..Store::default() },
+        Ok(contents) => {
+            let now = jiff::Timestamp::now();
+            let drilled = backups::last_drill(&contents, stored.as_ref().map(|object| object.lineage), now);
+            Store {
+                url,
+                lineage: stored.as_ref().map(convert::lineage),
+                drill: drilled.map(|drilled| backups::drill_status(&drilled, now)),
+                closed: u32::try_from(contents.unreadable.len()).unwrap_or(u32::MAX),
+                ..backups::summary(&archives(&contents), stored.as_ref())
+            }
+        }
+    };
+    Some((summary, stored))
+}
+
+/// Picks the most recent saved member list, and names its source.
+fn members(recall: &Recall, stored: Option<&Lineage>) -> (Vec<Recorded>, &'static str) {
+    let own = recall.lineage.as_ref();
+    let is_newer = |stored: &&Lineage| {
+        own.is_none_or(|own| own.lineage == stored.lineage && (own.epoch, own.seq) < (stored.epoch, stored.seq))
+    };
+    if let Some(stored) = stored.filter(is_newer) {
+        return (stored.members.clone(), FROM_STORE);
+    }
+    match own {
+        _ if !recall.members.is_empty() => (recall.members.clone(), FROM_DISK),
+        Some(own) if !own.members.is_empty() => (own.members.clone(), FROM_LINEAGE),
+        _ => (Vec::new(), UNKNOWN),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use e2d_core::id::{Epoch, LineageId, MemberId, NodeId, Nonce};
+    use e2d_core::lineage::{Claim, ClaimKind, FORMAT, LineageState};
+
+    fn recorded(member: u64) -> Recorded {
+        Recorded {
+            node: None,
+            member: MemberId(member),
+            peer_url: format!("http://10.0.0.{member}:2380"),
+            instance: None,
+            launch: None,
+            machine: None,
+            mounted: false,
+            learner: false,
+            started: true,
+        }
+    }
+
+    fn lineage(id: u128, epoch: u64, seq: u64, members: &[u64]) -> Lineage {
+        let claim = Claim {
+            nonce: Nonce(1),
+            by: NodeId(1),
+            kind: ClaimKind::Birth,
+            founders: vec![],
+            source: None,
+            evidence: vec![],
+            adopted: None,
+        };
+        Lineage {
+            format: FORMAT,
+            lineage: LineageId(id),
+            seq,
+            nonce: Nonce(seq.into()),
+            epoch: Epoch(epoch),
+            state: LineageState::Live,
+            claim,
+            members: members.iter().copied().map(recorded).collect(),
+            ending: None,
+            pinned: None,
+            history: vec![],
+        }
+    }
+
+    /// S21: the most recent member list wins, and another lineage's is ignored.
+    #[test]
+    fn the_newest_word_on_the_members_is_taken() {
+        let listed = |recall: &Recall, stored: Option<Lineage>| {
+            let (members, source) = members(recall, stored.as_ref());
+            (members.iter().map(|member| member.member.0).collect::<Vec<_>>(), source)
+        };
+        let (disk, record, store, nobody) = (FROM_DISK, FROM_LINEAGE, FROM_STORE, UNKNOWN);
+        let empty = Recall::default();
+        assert_eq!(listed(&empty, None), (vec![], nobody));
+        assert_eq!(listed(&empty, Some(lineage(1, 1, 1, &[7]))), (vec![7], store));
+        let recall = Recall { lineage: Some(lineage(1, 2, 5, &[1, 2])), ..Recall::default() };
+        assert_eq!(listed(&recall, Some(lineage(1, 2, 5, &[1, 2]))), (vec![1, 2], record));
+        let recall = Recall { members: vec![recorded(1), recorded(3)], ..recall };
+        for (stored, expected) in [
+            (lineage(1, 2, 5, &[1, 2]), (vec![1, 3], disk)),
+            (lineage(1, 1, 9, &[8]), (vec![1, 3], disk)),
+            (lineage(1, 2, 6, &[1, 4]), (vec![1, 4], store)),
+            (lineage(1, 3, 1, &[5]), (vec![5], store)),
+            (lineage(9, 9, 9, &[9]), (vec![1, 3], disk)),
+        ] {
+            assert_eq!(listed(&recall, Some(stored)), expected);
+        }
+    }
 }

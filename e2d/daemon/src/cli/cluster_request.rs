@@ -1,0 +1,122 @@
+//! Submits and follows the cluster-wide requests: `pause`, `resume`, `recover` and `restore --cluster`.
+//!
+//! The local daemon writes the request to the backup store, and every node carries it out. Progress is the local
+//! node's view.
+
+use super::exit::Failure;
+use super::output::{Format, json, print};
+use super::progress::Progress;
+use super::rpc;
+use super::site::SiteArgs;
+use super::snapshot::until_interrupted;
+use crate::admin::v1::end_request::Will;
+use crate::admin::v1::{EndReply, EndRequest, Lineage, StatusReply};
+use crate::admin::{self, AskError};
+use crate::status::code::Code;
+use crate::status::render;
+use camino::Utf8Path;
+use clap::Args;
+use std::time::Duration;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+/// Flags that control how a request is followed.
+#[derive(Debug, Clone, Args)]
+pub struct Watching {
+    /// Return once the request is accepted, without waiting for it to complete
+    #[arg(long)]
+    pub no_wait: bool,
+    /// Output format
+    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    pub output: Format,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("another operator request cancelled the pause: epoch {0} is live")]
+struct Superseded(u64);
+
+/// Passes the current status to `preview`, submits the request, and follows it as `watching` specifies.
+pub(super) fn run(
+    site: &SiteArgs,
+    request: EndRequest,
+    watching: &Watching,
+    preview: fn(&StatusReply),
+) -> Result<(), Failure> {
+    let socket = rpc::socket(site)?;
+    until_interrupted(async {
+        preview(&rpc::status(&socket).await?);
+        let will = request.will();
+        let reply = submit(&socket, request).await?;
+        if reply.ordered && !watching.no_wait {
+            return follow(&socket, will, reply.seq, watching.output).await;
+        }
+        let what = &reply.what;
+        print(&match (watching.output, reply.ordered) {
+            (Format::Json, _) => json(&reply)?,
+            (Format::Table, true) => format!("requested: {what}\nNext: e2d status --watch\n"),
+            (Format::Table, false) => format!("would {what}\ndry run: nothing was changed; add --yes to proceed\n"),
+        })
+    })
+}
+
+/// Submits a request. The daemon replies once it is in the backup store.
+pub(super) async fn submit(socket: &Utf8Path, request: EndRequest) -> Result<EndReply, Failure> {
+    let step = format!("submitting the {} request", request.will().as_str_name().to_lowercase());
+    let dry_run = request.dry_run;
+    let call = async {
+        let mut client = admin::connect_patiently(socket).await?;
+        Ok::<_, AskError>(client.end(request).await?.into_inner())
+    };
+    let reply = if dry_run { call.await } else { Progress::start().during(&step, call).await };
+    reply.map_err(rpc::failure)
+}
+
+/// Reports progress until the request stored under `seq` completes, then prints the result.
+pub(super) async fn follow(socket: &Utf8Path, will: Will, seq: u64, output: Format) -> Result<(), Failure> {
+    let pauses = will == Will::Pause;
+    let mut progress = Progress::start();
+    loop {
+        let status = rpc::status(socket).await?;
+        let lineage = status.lineage.clone().unwrap_or_default();
+        let Lineage { epoch, state, .. } = &lineage;
+        let is_open = status.serves && status.etcd == "open";
+        let is_done = if pauses { state == "paused" } else { state == "live" && is_open };
+        if lineage.seq >= seq && is_done {
+            return print(&match output {
+                Format::Json => json(&lineage)?,
+                Format::Table => outcome(&status, &lineage, is_store_local(&status, socket)),
+            });
+        }
+        if lineage.seq >= seq && pauses && state == "live" {
+            let hint = "run `e2d why` on each node to find the request";
+            return Err(Failure::advise(Superseded(*epoch), hint).reason(Code::RequestSuperseded));
+        }
+        let step = status.waiting.first().map(|wait| &wait.reason).or(status.acts.first());
+        let detail = render::waits(&status).first().or(status.acts.first()).map(|line| format!("; {line}"));
+        let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
+        progress.report(&format!("{epoch} {state} {step:?}"), &message);
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Whether the backup store is next to the socket in the data directory, and would be lost with the disk.
+fn is_store_local(status: &StatusReply, socket: &Utf8Path) -> bool {
+    let (Some(store), Ok(socket)) = (&status.store, camino::absolute_utf8(socket)) else { return false };
+    socket.parent().is_some_and(|home| Utf8Path::new(store.url.trim_start_matches("file://")).starts_with(home))
+}
+
+fn outcome(status: &StatusReply, lineage: &Lineage, is_store_local: bool) -> String {
+    let Lineage { epoch, archive, revision, .. } = lineage;
+    if lineage.state != "paused" {
+        return format!("epoch {epoch} is live and serving at revision {}\n", status.revision);
+    }
+    let advice = if is_store_local {
+        "you can shut down the machine, but keep its disk, which holds the backup store"
+    } else {
+        "you can shut down the machines and delete their disks"
+    };
+    format!(
+        "epoch {epoch} is paused at revision {revision}\nfinal snapshot: {archive}\n\
+         {advice}; `e2d resume` restarts the cluster\n"
+    )
+}

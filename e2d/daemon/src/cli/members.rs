@@ -1,0 +1,87 @@
+//! `e2d members`: lists or removes etcd members.
+
+use super::exit::Failure;
+use super::output::{Format, json, print};
+use super::site::SiteArgs;
+use super::{Cli, rpc, status};
+use crate::admin::v1::{RemoveMemberReply, RemoveMemberRequest};
+use crate::status::render;
+use clap::error::ErrorKind;
+use clap::{Args, CommandFactory as _, Subcommand};
+use e2d_core::id::MemberId;
+
+/// Arguments of `e2d members`.
+#[derive(Debug, Clone, Args)]
+#[command(after_help = "If the daemon is down, lists the last known members from the data directory or the backup \
+    store. Long names are shortened to fit the table; --output json prints them in full.\n\n\
+    Examples:\n  e2d members\n  e2d members --watch\n  e2d members remove 8e9e05c52164694d --yes")]
+pub struct MembersArgs {
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub site: SiteArgs,
+    /// Print the list again whenever it changes, until interrupted
+    #[arg(long)]
+    pub watch: bool,
+    /// Output format
+    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t, global = true)]
+    pub output: Format,
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(subcommand)]
+    pub verb: Option<MembersVerb>,
+}
+
+/// Subcommands of `e2d members`. The default is `list`.
+#[derive(Debug, Clone, Subcommand)]
+pub enum MembersVerb {
+    /// List the etcd members
+    #[command(after_help = "Example:\n  e2d members list --output json")]
+    List {
+        /// Print the list again whenever it changes, until interrupted
+        #[arg(long)]
+        watch: bool,
+    },
+    /// Remove a failed member, if the cluster keeps quorum without it
+    #[command(after_help = "Run this on the leader's node. Without --yes, prints the evidence for the removal and \
+        changes nothing.\n\nExample:\n  e2d members remove 8e9e05c52164694d --yes")]
+    Remove {
+        /// Member ID in hexadecimal, as listed by `e2d members`
+        #[arg(value_name = "MEMBER")]
+        member: MemberId,
+        /// Remove the member instead of doing a dry run
+        #[arg(long)]
+        yes: bool,
+    },
+}
+
+impl MembersArgs {
+    /// Lists the members, or removes one.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        let repeat = match self.verb {
+            Some(MembersVerb::Remove { .. }) if self.watch => {
+                let message = "the argument '--watch' cannot be used with 'remove'";
+                return Err(Failure::Usage(Cli::command().error(ErrorKind::ArgumentConflict, message)));
+            }
+            Some(MembersVerb::Remove { member, yes }) => return self.remove(member, yes),
+            Some(MembersVerb::List { watch }) => self.watch || watch,
+            None => self.watch,
+        };
+        status::show(&self.site, repeat, |view| match self.output {
+            Format::Json => json(&view.reply.members),
+            Format::Table => Ok(render::members(&view.reply, view.source)),
+        })
+        .map(drop)
+    }
+
+    fn remove(&self, member: MemberId, yes: bool) -> Result<(), Failure> {
+        let request = RemoveMemberRequest { member: member.to_string(), dry_run: !yes };
+        let reply = rpc::call(&self.site, async |mut client| client.remove_member(request).await)?;
+        let RemoveMemberReply { removed, because } = &reply;
+        print(&match (self.output, removed) {
+            (Format::Json, _) => json(&reply)?,
+            (Format::Table, true) => format!("removed member {member}: {because}\n"),
+            (Format::Table, false) => {
+                format!("would remove member {member}: {because}\ndry run: nothing was changed; add --yes to proceed\n")
+            }
+        })
+    }
+}

@@ -1,0 +1,39 @@
+//! `e2d pause`: stops the cluster and saves a final snapshot.
+
+use super::cluster_request::{self, Watching};
+use super::exit::Failure;
+use super::site::SiteArgs;
+use crate::admin::v1::EndRequest;
+use crate::admin::v1::end_request::Will;
+use clap::Args;
+
+/// Arguments of `e2d pause`.
+#[derive(Debug, Clone, Args)]
+#[command(
+    after_help = "Stops etcd on every member and saves all acknowledged writes in one snapshot, which is exempt \
+    from pruning. The machines and their disks can then be deleted, unless they hold the backup store. Without --yes, \
+    prints the plan and changes nothing.\n\nExample:\n  e2d pause --yes"
+)]
+pub struct PauseArgs {
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub site: SiteArgs,
+    /// Pause the cluster instead of doing a dry run
+    #[arg(long)]
+    pub yes: bool,
+    /// Pause even if a lifecycle rule of the bucket can expire or archive the backups
+    #[arg(long)]
+    pub force: bool,
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub watching: Watching,
+}
+
+impl PauseArgs {
+    /// Pauses the cluster, or does a dry run.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        let request =
+            EndRequest { will: Will::Pause.into(), dry_run: !self.yes, force: self.force, ..EndRequest::default() };
+        cluster_request::run(&self.site, request, &self.watching, |_| ())
+    }
+}

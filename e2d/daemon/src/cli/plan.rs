@@ -1,0 +1,35 @@
+//! `e2d plan`: the daemon's current actions and waits.
+
+use super::exit::Failure;
+use super::output::{Format, json, print};
+use super::rpc;
+use super::site::SiteArgs;
+use crate::admin::v1::StatusReply;
+use crate::status::render;
+use clap::Args;
+
+/// Arguments of `e2d plan`.
+#[derive(Debug, Clone, Args)]
+#[command(after_help = "Prints the daemon's latest plan and changes nothing.\n\nExample:\n  e2d plan")]
+pub struct PlanArgs {
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub site: SiteArgs,
+    /// Output format
+    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    pub output: Format,
+}
+
+impl PlanArgs {
+    /// Prints the daemon's latest plan.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        let reply = rpc::block_on(rpc::status(&rpc::socket(&self.site)?))?;
+        let StatusReply { acts, waits, waiting, age_seconds, .. } = &reply;
+        print(&match self.output {
+            Format::Json => json(
+                &serde_json::json!({ "does": acts, "waits": waits, "waiting": waiting, "age_seconds": age_seconds }),
+            )?,
+            Format::Table => render::plan(&reply),
+        })
+    }
+}

@@ -1,0 +1,66 @@
+//! Progress lines for long operator requests. They go to stderr, whether or not it is a terminal.
+
+use super::output::note;
+use std::pin::pin;
+use std::time::Duration;
+use tokio::time::{Instant, timeout};
+
+/// Interval at which an unchanged step is printed again.
+const HEARTBEAT: Duration = Duration::from_secs(5);
+
+/// Prints each new step at once, and repeats a slow one with the elapsed time.
+pub(super) struct Progress {
+    started: Instant,
+    /// The key of the last printed step, and when it was printed.
+    last: Option<(String, Instant)>,
+}
+
+impl Progress {
+    pub(super) fn start() -> Self {
+        Self { started: Instant::now(), last: None }
+    }
+
+    /// Reports the current step. `key` identifies it, so that a countdown in `message` is not a new step.
+    pub(super) fn report(&mut self, key: &str, message: &str) {
+        if let Some(line) = self.line(key, message) {
+            note(&line);
+        }
+    }
+
+    /// Reports one step until `work` completes.
+    pub(super) async fn during<T>(mut self, message: &str, work: impl Future<Output = T>) -> T {
+        let mut work = pin!(work);
+        loop {
+            self.report(message, message);
+            if let Ok(output) = timeout(HEARTBEAT, &mut work).await {
+                return output;
+            }
+        }
+    }
+
+    fn line(&mut self, key: &str, message: &str) -> Option<String> {
+        if self.last.as_ref().is_some_and(|(last, at)| last == key && at.elapsed() < HEARTBEAT) {
+            return None;
+        }
+        self.last = Some((key.to_owned(), Instant::now()));
+        Some(match self.started.elapsed().as_secs() {
+            0 => message.to_owned(),
+            seconds => format!("{message} ({seconds} s elapsed)"),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn new_steps_print_at_once_and_slow_steps_repeat() {
+        let mut progress = Progress::start();
+        assert_eq!(progress.line("wait", "9 s left").as_deref(), Some("9 s left"));
+        assert_eq!(progress.line("wait", "8 s left"), None);
+        tokio::time::advance(HEARTBEAT).await;
+        assert_eq!(progress.line("wait", "4 s left").as_deref(), Some("4 s left (5 s elapsed)"));
+        assert_eq!(progress.line("start", "starting").as_deref(), Some("starting (5 s elapsed)"));
+    }
+}

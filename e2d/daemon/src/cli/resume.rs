@@ -1,0 +1,30 @@
+//! `e2d resume`: restarts a paused cluster.
+
+use super::cluster_request::{self, Watching};
+use super::exit::Failure;
+use super::site::SiteArgs;
+use crate::admin::v1::EndRequest;
+use crate::admin::v1::end_request::Will;
+use clap::Args;
+
+/// Arguments of `e2d resume`.
+#[derive(Debug, Clone, Args)]
+#[command(after_help = "If a majority of the members still have their disks, etcd restarts from them. Otherwise the \
+    cluster is restored from the final snapshot of the pause. Also cancels a pause, recovery or restore that has not \
+    been carried out yet.\n\nExample:\n  e2d resume")]
+pub struct ResumeArgs {
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub site: SiteArgs,
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub watching: Watching,
+}
+
+impl ResumeArgs {
+    /// Resumes the cluster.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        let request = EndRequest { will: Will::Resume.into(), ..EndRequest::default() };
+        cluster_request::run(&self.site, request, &self.watching, |_| ())
+    }
+}

@@ -1,0 +1,112 @@
+//! Calls the daemon over its admin socket, and maps RPC errors to reason codes and exit codes.
+
+use super::exit::{Exit, Failure};
+use super::site::SiteArgs;
+use crate::admin::v1::admin_client::AdminClient;
+use crate::admin::v1::{StatusReply, StatusRequest};
+use crate::admin::{self, AskError};
+use crate::status::code::Code;
+use camino::{Utf8Path, Utf8PathBuf};
+use std::io::ErrorKind;
+use tonic::Code as Grpc;
+use tonic::transport::Channel;
+
+/// An error message from the daemon.
+#[derive(Debug, thiserror::Error)]
+#[error("{0}")]
+struct Denied(String);
+
+/// Resolves the admin socket of the selected node.
+pub(super) fn socket(site: &SiteArgs) -> Result<Utf8PathBuf, Failure> {
+    Ok(site.socket(&site.site(std::env::vars_os())?))
+}
+
+/// Runs `work` on a new single-threaded runtime.
+pub(super) fn block_on<T>(work: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    runtime.map_err(|error| Failure::failed(error).reason(crate::run::code::Code::InternalError))?.block_on(work)
+}
+
+/// Sends an operator request and waits for the reply, without a timeout.
+pub(super) fn call<T>(
+    site: &SiteArgs,
+    send: impl AsyncFnOnce(AdminClient<Channel>) -> Result<tonic::Response<T>, tonic::Status>,
+) -> Result<T, Failure> {
+    let socket = socket(site)?;
+    block_on(async {
+        let client = admin::connect_patiently(&socket).await.map_err(failure)?;
+        send(client).await.map(tonic::Response::into_inner).map_err(|status| failure(status.into()))
+    })
+}
+
+/// Fetches the daemon's status.
+pub(super) async fn status(socket: &Utf8Path) -> Result<StatusReply, Failure> {
+    try_status(socket).await.map_err(failure)
+}
+
+/// Like [`status`], for callers that handle the error.
+pub(super) async fn try_status(socket: &Utf8Path) -> Result<StatusReply, AskError> {
+    Ok(admin::connect(socket).await?.status(StatusRequest {}).await?.into_inner())
+}
+
+/// Classifies an error that has no reason code from the daemon.
+pub(super) fn code(error: &AskError) -> Code {
+    match error {
+        AskError::Down { source, .. } if source.kind() == ErrorKind::PermissionDenied => Code::SocketAccessDenied,
+        AskError::Down { .. } => Code::DaemonDown,
+        // tonic reports its own timeout as a cancellation.
+        AskError::Refused(status) if !matches!(status.code(), Grpc::DeadlineExceeded | Grpc::Cancelled) => {
+            Code::RequestFailed
+        }
+        AskError::Refused(_) | AskError::Broken { .. } => Code::DaemonStalled,
+    }
+}
+
+/// Converts an RPC error to the command's failure.
+pub(super) fn failure(error: AskError) -> Failure {
+    const STALLED: &str = "retry; if the daemon still does not respond, check its log";
+    let code = code(&error);
+    let AskError::Refused(status) = error else {
+        let hint = match code {
+            Code::DaemonDown => "check that e2d is running, and that --data-dir is its data directory",
+            Code::SocketAccessDenied => "run this command as root or as the daemon's user",
+            _ => STALLED,
+        };
+        return Failure::with_hint(Exit::TryAgain, error, hint).reason(code);
+    };
+    let (exit, hint) = match status.code() {
+        Grpc::Unavailable => (Exit::TryAgain, "retry in a few seconds"),
+        Grpc::DeadlineExceeded | Grpc::Cancelled => (Exit::TryAgain, STALLED),
+        Grpc::FailedPrecondition | Grpc::NotFound => (Exit::Failed, "nothing was changed; see `e2d status`"),
+        _ => (Exit::Failed, "see `e2d why` and the daemon's log"),
+    };
+    let failure = Failure::with_hint(exit, Denied(status.message().to_owned()), hint);
+    match admin::reason(&status) {
+        Some(reason) => failure.reason(reason),
+        None => failure.reason(code),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use tonic::Status;
+
+    #[test]
+    fn every_rpc_error_has_a_reason_code() {
+        let down = |kind: ErrorKind| AskError::Down { socket: "e2d.sock".into(), source: kind.into() };
+        let mut coded = Status::failed_precondition("refused");
+        coded.metadata_mut().insert("e2d-reason", "NotLeader".parse().unwrap());
+        for (error, expected, prefix) in [
+            (down(ErrorKind::NotFound), Exit::TryAgain, "DaemonDown: "),
+            (down(ErrorKind::PermissionDenied), Exit::TryAgain, "SocketAccessDenied: "),
+            (Status::cancelled("timeout").into(), Exit::TryAgain, "DaemonStalled: timeout"),
+            (coded.into(), Exit::Failed, "NotLeader: refused"),
+            (Status::unavailable("older daemon").into(), Exit::TryAgain, "RequestFailed: older daemon"),
+        ] {
+            let Failure::Other { exit, complaints } = failure(error) else { panic!("{prefix}") };
+            assert_eq!(exit, expected, "{prefix}");
+            assert!(complaints[0].error.to_string().starts_with(prefix), "{complaints:?}");
+        }
+    }
+}

@@ -1,0 +1,64 @@
+//! Flags that select the local node, shared by all client commands.
+
+use crate::config::{self, Given, Refused, Site, keys};
+use camino::Utf8PathBuf;
+use clap::Args;
+use std::ffi::OsString;
+
+/// Selects a node by its data directory.
+#[derive(Debug, Clone, Args)]
+pub struct SiteArgs {
+    /// Data directory of the node [env: `E2D_DATA_DIR`, default: data]
+    #[arg(long, value_name = "DIR", global = true, help_heading = "Node selection")]
+    data_dir: Option<OsString>,
+    /// Daemon configuration file, read for the data directory and backup store [env: `E2D_CONFIG`]
+    #[arg(long, value_name = "FILE", global = true, help_heading = "Node selection")]
+    config: Option<OsString>,
+    /// Admin socket of the daemon [default: e2d/e2d.sock in the data directory]
+    #[arg(long, value_name = "FILE", global = true, help_heading = "Node selection")]
+    socket: Option<Utf8PathBuf>,
+}
+
+impl SiteArgs {
+    /// Combines these flags with the environment.
+    pub fn given(&self, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Given {
+        let flags = [("data-dir", &self.data_dir), ("config", &self.config)];
+        Given::new(given_flags(flags), environment)
+    }
+
+    /// Resolves the data directory, backup store and etcd binaries. Reads the configuration file, if any.
+    pub fn site(&self, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Result<Site, Refused> {
+        config::site(&self.given(environment).read_file()?)
+    }
+
+    /// The daemon's socket.
+    #[must_use]
+    pub fn socket(&self, site: &Site) -> Utf8PathBuf {
+        self.socket.clone().unwrap_or_else(|| site.socket())
+    }
+
+    pub(super) fn flags(&self) -> Vec<(String, OsString)> {
+        given_flags([("data-dir", &self.data_dir), ("config", &self.config)]).collect()
+    }
+}
+
+/// Whether a flag, a variable or the file sets the backup store. Only the default depends on the cluster size.
+pub(super) fn is_store_named(
+    flags: &[(String, OsString)],
+    environment: &[(OsString, OsString)],
+) -> Result<bool, Refused> {
+    let of_size = |size: &str| {
+        let size = (keys::REQUIRED_CLUSTER_SIZE.decl.name.to_owned(), OsString::from(size));
+        let others = flags.iter().filter(|(name, _)| *name != size.0).cloned();
+        let given = Given::new(others.chain([size.clone()]), environment.iter().cloned());
+        config::site(&given.read_file()?).map(|site| site.store)
+    };
+    Ok(of_size("1")? == of_size("3")?)
+}
+
+/// Keeps the flags that have a value.
+pub(super) fn given_flags<'a>(
+    flags: impl IntoIterator<Item = (&'static str, &'a Option<OsString>)>,
+) -> impl Iterator<Item = (String, OsString)> {
+    flags.into_iter().filter_map(|(name, value)| value.clone().map(|value| (name.to_owned(), value)))
+}

@@ -1,0 +1,112 @@
+//! `e2d status`: the health and state of a node and its cluster.
+
+use super::exit::{Exit, Failure};
+use super::output::{Format, json};
+use super::rpc;
+use super::site::{SiteArgs, is_store_named};
+use crate::admin::v1::Health;
+use crate::config::Site;
+use crate::config::store::StoreUrl;
+use crate::status::watch::{self, View};
+use crate::status::{health, offline, render};
+use clap::Args;
+use jiff::Timestamp;
+
+const HELP: &str = "\
+The first line gives the health, with a reason code and the cause:
+  healthy      etcd serves clients, and no problem is known (also a spare of such a cluster)
+  degraded     etcd serves clients, but redundancy, backups or automatic repair are impaired
+  unavailable  clients cannot read and write through this node, or its daemon does not respond
+
+If the daemon is down, the status is read from the data directory and the backup store.
+
+Exit codes:
+  0   healthy; without --check, any reply from the daemon
+  1   degraded (with --check), or the command failed
+  2   usage error
+  75  unavailable (with --check), or the daemon does not respond
+  78  invalid configuration
+
+Examples:
+  e2d status
+  e2d status --check
+  e2d status --watch
+  e2d status --output json --data-dir /var/lib/etcd/data";
+
+/// The default backup store of a single node, relative to its data directory.
+const DEFAULT_STORE: &str = "e2d/store";
+
+/// Arguments of `e2d status`.
+#[derive(Debug, Clone, Args)]
+#[command(after_help = HELP)]
+pub struct StatusArgs {
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub site: SiteArgs,
+    /// Print the status again whenever it changes, until interrupted
+    #[arg(long)]
+    pub watch: bool,
+    /// Exit with 0 if healthy, 1 if degraded, 75 if unavailable
+    #[arg(long, conflicts_with = "watch")]
+    pub check: bool,
+    /// Output format
+    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    pub output: Format,
+}
+
+impl StatusArgs {
+    /// Prints the status once, or on every change with `--watch`.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        let view = show(&self.site, self.watch, |view| match self.output {
+            Format::Json => json(&view.reply),
+            Format::Table => Ok(render::status(&view.reply, view.source, Timestamp::now())),
+        })?;
+        if self.check { check(view.reply.health.unwrap_or_default()) } else { Ok(()) }
+    }
+}
+
+fn check(Health { state, reason, .. }: Health) -> Result<(), Failure> {
+    let exit = match state.as_str() {
+        health::HEALTHY => return Ok(()),
+        health::DEGRADED => Exit::Failed,
+        _ => Exit::TryAgain,
+    };
+    Err(Failure::boxed(exit, format!("health check failed: {state}").into(), None).reason(reason))
+}
+
+/// Prints the selected node's status with `render`. Fails after printing if the daemon did not respond.
+pub(super) fn show(
+    args: &SiteArgs,
+    repeat: bool,
+    render: impl Fn(&View) -> Result<String, Failure>,
+) -> Result<View, Failure> {
+    let site = args.site(std::env::vars_os())?;
+    let poll = async || {
+        let mut view = fetch(args, &site).await?;
+        // Neither an offline status nor an older daemon's reply includes health.
+        if view.reply.health.is_none() {
+            view.reply.health = Some(health::assess(&view.reply, Timestamp::now()));
+        }
+        Ok::<_, Failure>(view)
+    };
+    rpc::block_on(watch::show(repeat, poll, render))
+}
+
+/// Asks the daemon, and falls back to the data directory and the backup store.
+async fn fetch(args: &SiteArgs, site: &Site) -> Result<View, Failure> {
+    let (cause, failure) = match rpc::try_status(&args.socket(site)).await {
+        Ok(reply) => return Ok(View { reply, source: offline::FROM_DISK, failure: None }),
+        Err(error) => (rpc::code(&error), rpc::failure(error)),
+    };
+    if failure.exit() != Exit::TryAgain {
+        return Err(failure);
+    }
+    // If no store is set here and the default one does not exist, the daemon was configured with another.
+    let default = site.data_dir.join(DEFAULT_STORE);
+    let is_absent = !default.exists() && site.store == StoreUrl::Folder(default);
+    let is_store_known = !is_absent || is_store_named(&args.flags(), &std::env::vars_os().collect::<Vec<_>>())?;
+    match offline::collect(site, is_store_known, cause).await {
+        Some((reply, source)) => Ok(View { reply, source, failure: Some(failure) }),
+        None => Err(failure),
+    }
+}

@@ -1,0 +1,26 @@
+//! `e2d step-down`: transfers etcd leadership to another member.
+
+use super::exit::Failure;
+use super::output::print;
+use super::rpc;
+use super::site::SiteArgs;
+use crate::admin::v1::StepDownRequest;
+use clap::Args;
+
+/// Arguments of `e2d step-down`.
+#[derive(Debug, Clone, Args)]
+#[command(after_help = "Does nothing if this node is not the leader.\n\nExample:\n  e2d step-down")]
+pub struct StepDownArgs {
+    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
+    #[command(flatten)]
+    pub site: SiteArgs,
+}
+
+impl StepDownArgs {
+    /// Transfers leadership, if this node has it.
+    pub fn carry_out(&self) -> Result<(), Failure> {
+        let reply = rpc::call(&self.site, async |mut client| client.step_down(StepDownRequest {}).await)?;
+        let outcome = if reply.moved { "leadership transferred to" } else { "nothing to do: the leader is" };
+        print(&format!("{outcome} {} (member {})\n", reply.name, reply.leader))
+    }
+}

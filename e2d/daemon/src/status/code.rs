@@ -1,0 +1,28 @@
+//! Reason codes of health checks and of the commands that call the daemon.
+
+use std::fmt;
+
+/// A stable reason code. Never rename or remove one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Code {
+    DaemonDown,
+    DaemonStalled,
+    SocketAccessDenied,
+    RequestFailed,
+    RequestSuperseded,
+    EtcdNotServing,
+    MemberUnsupervised,
+    MembersMissing,
+    DeltasStalled,
+    StoreUnknown,
+    CertificateExpiring,
+    CertificateExpired,
+    ClientCertificateMissing,
+    ConfigWarning,
+}
+
+impl fmt::Display for Code {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(self, f)
+    }
+}

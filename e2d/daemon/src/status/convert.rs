@@ -1,0 +1,34 @@
+//! Converts core types to the API messages that live and offline status share.
+
+use crate::admin::v1;
+use e2d_core::lineage::{Lineage, Recorded};
+use std::fmt::Display;
+
+pub(super) fn condition(reason: impl Display, message: impl Into<String>) -> v1::Condition {
+    v1::Condition { reason: format!("{reason}"), message: message.into() }
+}
+
+pub(super) fn lineage(object: &Lineage) -> v1::Lineage {
+    v1::Lineage {
+        id: object.lineage.to_string(),
+        epoch: object.epoch.0,
+        state: object.state.to_string(),
+        seq: object.seq,
+        cluster: object.cluster_id().to_string(),
+        ending: object.ending.as_ref().map(ToString::to_string).unwrap_or_default(),
+        archive: object.pinned.map(|pinned| pinned.archive.to_string()).unwrap_or_default(),
+        revision: object.pinned.map_or(0, |pinned| pinned.revision.0),
+    }
+}
+
+/// Converts an entry of a saved member list.
+pub(super) fn remembered(recorded: &Recorded) -> v1::Member {
+    v1::Member {
+        id: recorded.member.to_string(),
+        peer_url: recorded.peer_url.clone(),
+        learner: recorded.learner,
+        started: recorded.started,
+        remembered: true,
+        ..v1::Member::default()
+    }
+}

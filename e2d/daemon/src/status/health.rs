@@ -1,0 +1,286 @@
+//! Derives healthy, degraded or unavailable from a status reply. Pure.
+//!
+//! *Unavailable* means that clients cannot read and write through this node, or that its daemon cannot confirm it.
+//! *Degraded* means that they can, but redundancy, backups or automatic repair are impaired. A wait degrades a serving
+//! node only if it is in [`HARMFUL_WAITS`], so routine waits do not make a health check flap.
+
+use super::code::Code;
+use super::members::{State, is_serving};
+use super::text::duration;
+use crate::admin::v1::{Certificate, Condition, Health, Member, StatusReply, Store};
+use crate::run::code::Code as Run;
+use e2d_core::code::Code as Core;
+use e2d_core::quorum;
+use jiff::Timestamp;
+use std::fmt::Display;
+use std::time::Duration;
+
+pub(crate) const HEALTHY: &str = "healthy";
+pub(crate) const DEGRADED: &str = "degraded";
+pub(crate) const UNAVAILABLE: &str = "unavailable";
+
+/// Age at which a status is reported as stale. The reconciler publishes one at least every second.
+pub(super) const STALE_SECONDS: u64 = 5;
+/// Age beyond which a status is not trusted, here and by `/healthz` and `/readyz`.
+pub(crate) const MAX_AGE: Duration = Duration::from_secs(15);
+/// Remaining validity below which a certificate degrades the node. Routine renewal happens well before.
+const EXPIRY_SECONDS: i64 = 7 * 24 * 3600;
+/// Consecutive failures after which a retried action degrades the node.
+const PERSISTENT_FAILURES: u32 = 3;
+
+const WATCH: &str = "e2d status --watch";
+const WHY: &str = "e2d why";
+const DOCTOR: &str = "e2d doctor  # with the daemon's --config or flags";
+const LOG: &str = "journalctl -u e2d";
+
+/// Waits that block backups, drills or member replacement while etcd serves.
+const HARMFUL_WAITS: &[Core] = &[
+    Core::ClusterIdMismatch,
+    Core::DataDirInaccessible,
+    Core::DataDiverged,
+    Core::DiskCloned,
+    Core::EpochConflict,
+    Core::InsufficientDiskSpace,
+    Core::LeaderUnsupervised,
+    Core::LineageMismatch,
+    Core::LineageMissing,
+    Core::OrphanedBackups,
+    Core::StoreNotShared,
+];
+
+/// Waits that normally end without an operator.
+const TRANSIENT_WAITS: &[Core] = &[
+    Core::BootstrapPending,
+    Core::DataDirPending,
+    Core::EpochForming,
+    Core::EpochSuperseded,
+    Core::EtcdStarting,
+    Core::FencingDelay,
+    Core::JoinPending,
+    Core::LearnerCatchingUp,
+    Core::Pausing,
+    Core::PeerStatePending,
+    Core::RecoveryScheduled,
+    Core::RestorePending,
+    Core::StorePending,
+    Core::StoreStale,
+    Core::WaitingForPeer,
+    Core::ZonesPending,
+];
+
+/// Returns the most severe problem, or a summary if there is none.
+pub(crate) fn assess(reply: &StatusReply, now: Timestamp) -> Health {
+    problems(reply, now).into_iter().next().unwrap_or_else(|| health(HEALTHY, "", summary(reply), ""))
+}
+
+/// Lists all problems, the most severe first.
+pub(super) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
+    let mut found: Vec<Health> = daemon(reply).into_iter().chain(alarms(reply)).chain(outage(reply)).collect();
+    found.extend(reply.waiting.iter().filter(|wait| is(wait, HARMFUL_WAITS)).map(|wait| of(DEGRADED, wait, reply)));
+    found.extend(membership(reply));
+    found.extend(reply.store.iter().flat_map(backups));
+    found.extend(reply.degraded.iter().map(|condition| of(DEGRADED, condition, reply)));
+    for failure in reply.failures.iter().filter(|failure| failure.retrying && failure.count >= PERSISTENT_FAILURES) {
+        let message = format!("{} consecutive failures; last error: {}", failure.count, failure.message);
+        found.push(health(DEGRADED, &failure.reason, message, WHY));
+    }
+    found.extend(reply.certificates.iter().filter_map(|certificate| expiry(certificate, now)));
+    found.extend(reply.hold.iter().map(|hold| {
+        let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
+        health(DEGRADED, Core::HoldActive, message, "e2d release")
+    }));
+    found.sort_by_key(|problem| problem.state != UNAVAILABLE);
+    found
+}
+
+fn health(state: &str, reason: impl Display, message: impl Into<String>, next: &str) -> Health {
+    Health { state: state.to_owned(), reason: format!("{reason}"), message: message.into(), next: next.to_owned() }
+}
+
+fn of(state: &str, condition: &Condition, reply: &StatusReply) -> Health {
+    health(state, &condition.reason, &condition.message, next(condition, reply))
+}
+
+fn is(condition: &Condition, codes: &[impl Display]) -> bool {
+    codes.iter().any(|code| code.to_string() == condition.reason)
+}
+
+/// Whether this node stands by because the cluster has all its members.
+fn is_spare(reply: &StatusReply) -> bool {
+    reply.waiting.iter().any(|wait| is(wait, &[Core::ClusterFull]))
+}
+
+fn serving_peers(reply: &StatusReply) -> usize {
+    reply.peers.iter().filter(|peer| is_serving(peer)).count()
+}
+
+fn summary(reply: &StatusReply) -> String {
+    let node = if is_spare(reply) {
+        format!("this node is a spare; {} members are up", serving_peers(reply))
+    } else {
+        let up = reply.members.iter().filter(|member| State::of(member, reply) == State::Up).count();
+        format!("etcd is serving; {up} of {} members are up", reply.members.len())
+    };
+    let backups = match &reply.store {
+        None => "; no backup store is configured",
+        Some(store) if store.verified == 0 => "; no verified snapshot seen yet",
+        Some(_) => "",
+    };
+    let unchecked = if reply.members_wanted == 0 { " (older daemon: alarms not checked)" } else { "" };
+    format!("{node}{backups}{unchecked}")
+}
+
+fn daemon(reply: &StatusReply) -> Option<Health> {
+    let age = reply.age_seconds;
+    let state = if age >= MAX_AGE.as_secs() { UNAVAILABLE } else { DEGRADED };
+    (age >= STALE_SECONDS).then(|| health(state, Code::DaemonStalled, stalled(age), LOG))
+}
+
+pub(super) fn stalled(age: u64) -> String {
+    format!("this status is {age} s old: the daemon is blocked, possibly by a slow disk")
+}
+
+fn alarms(reply: &StatusReply) -> impl Iterator<Item = Health> {
+    reply.alarms.iter().map(|alarm| {
+        let (code, cause) = match alarm.as_str() {
+            "NOSPACE" if reply.waiting.iter().any(|wait| is(wait, &[Core::QuotaExceeded])) => {
+                (Core::QuotaExceeded.to_string(), "delete keys or raise the quota")
+            }
+            "NOSPACE" => (Run::NoSpaceAlarm.to_string(), "a database reached its quota"),
+            _ => (Core::CorruptAlarm.to_string(), "the members' data differs"),
+        };
+        let next = if reply.role == "leader" { WHY } else { "e2d status  # on the leader" };
+        health(UNAVAILABLE, code, format!("etcd raised the {alarm} alarm and rejects writes: {cause}"), next)
+    })
+}
+
+/// Explains why this node does not serve clients.
+fn outage(reply: &StatusReply) -> Option<Health> {
+    if reply.stopping {
+        return Some(health(UNAVAILABLE, Core::ShuttingDown, "e2d is shutting down", ""));
+    }
+    if reply.serves && reply.etcd == "open" {
+        return None;
+    }
+    if is_spare(reply) {
+        let message = "this node is a spare, and no reachable member is serving";
+        let lost = || health(UNAVAILABLE, Core::QuorumLost, message, "e2d status  # on a member");
+        return (serving_peers(reply) == 0).then(lost);
+    }
+    let crash_loop = reply.degraded.iter().find(|condition| is(condition, &[Run::EtcdCrashLoop]));
+    if let Some(cause) = crash_loop.or(reply.waiting.first()) {
+        return Some(of(UNAVAILABLE, cause, reply));
+    }
+    // No coded wait: an action is in progress, or the daemon predates reason codes.
+    if reply.acts.is_empty() && reply.lineage.as_ref().is_some_and(|lineage| lineage.state == "paused") {
+        return Some(health(UNAVAILABLE, Core::Paused, "the cluster is paused", "e2d resume"));
+    }
+    let state = match reply.etcd.as_str() {
+        "open" => "etcd fails linearizable reads",
+        "gated" => "etcd is closed to clients",
+        _ => "etcd is not running",
+    };
+    let detail = reply.waits.first().or(reply.acts.first()).map(|line| format!("; {line}")).unwrap_or_default();
+    Some(health(UNAVAILABLE, Code::EtcdNotServing, format!("{state}{detail}"), WATCH))
+}
+
+fn membership(reply: &StatusReply) -> Vec<Health> {
+    let voters = || reply.members.iter().filter(|member| member.started && !member.learner);
+    let problem = |member: &Member| {
+        let remote = "e2d status  # on that member's node";
+        let (code, what, next) = match State::of(member, reply) {
+            State::Diverged => (Core::DataDiverged.to_string(), "has diverged from the majority", WHY),
+            State::Unreachable => (Core::MemberUnreachable.to_string(), "is unreachable", remote),
+            State::NotServing => (Core::MemberUnhealthy.to_string(), "is not serving", remote),
+            State::Unsupervised => (Code::MemberUnsupervised.to_string(), "is up, but its e2d is unreachable", remote),
+            State::Up | State::NotStarted | State::Unknown => return None,
+        };
+        Some(health(DEGRADED, code, format!("member {} ({}) {what}", member.id, member.peer_url), next))
+    };
+    let (mut found, count) = if is_spare(reply) {
+        (Vec::new(), serving_peers(reply))
+    } else if reply.serves && reply.etcd == "open" {
+        (voters().filter_map(problem).collect(), voters().count())
+    } else {
+        return Vec::new();
+    };
+    let wanted = reply.members_wanted as usize;
+    if (1..wanted).contains(&count) {
+        let is_joining = is_spare(reply) || reply.members.len() > count;
+        let remedy = if is_joining { "a replacement is pending" } else { "start a replacement node" };
+        let message = format!("the cluster has {count} of {wanted} voting members; {remedy}");
+        found.push(health(DEGRADED, Code::MembersMissing, message, WATCH));
+    }
+    found
+}
+
+fn backups(store: &Store) -> Vec<Health> {
+    let mut found = Vec::new();
+    if !store.trouble.is_empty() {
+        let reason = if store.reason.is_empty() { Core::StoreUnreachable.to_string() } else { store.reason.clone() };
+        found.push(health(DEGRADED, reason, &store.trouble, DOCTOR));
+    }
+    if !store.not_recorded.is_empty() {
+        let message = format!("deltas are not being written: {}", store.not_recorded);
+        found.push(health(DEGRADED, Code::DeltasStalled, message, "e2d snapshot save"));
+    }
+    if let Some(drill) = store.drill.as_ref().filter(|drill| !drill.fault.is_empty()) {
+        let message = format!("the restore drill of revision {} failed: {}", drill.revision, drill.fault);
+        found.push(health(DEGRADED, Run::BackupUnrestorable, message, "e2d snapshot verify --drill"));
+    }
+    found
+}
+
+fn expiry(certificate: &Certificate, now: Timestamp) -> Option<Health> {
+    let left = certificate.not_after_seconds - now.as_second();
+    let code = if left < 0 { Code::CertificateExpired } else { Code::CertificateExpiring };
+    let next = match certificate.kind.as_str() {
+        "authority" => "e2d pki rotate --help",
+        _ => "e2d pki renew  # in the directory with the certificate and its CA",
+    };
+    (left < EXPIRY_SECONDS).then(|| health(DEGRADED, code, describe_expiry(certificate, now), next))
+}
+
+pub(super) fn describe_expiry(certificate: &Certificate, now: Timestamp) -> String {
+    let Certificate { kind, path, not_after, not_after_seconds } = certificate;
+    let kind = if kind == "authority" { "CA" } else { kind };
+    let verb = if *not_after_seconds < now.as_second() { "expired" } else { "expires" };
+    format!("the {kind} certificate {verb} at {not_after}: {path}")
+}
+
+/// Chooses the command to run for a wait or a degraded condition. None of them discards data.
+fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
+    let core = |codes: &[Core]| is(condition, codes);
+    let run = |codes: &[Run]| is(condition, codes);
+    let no_quorum = core(&[Core::QuorumLost, Core::QuorumPending, Core::MemberLossUnconfirmed]);
+    let rules = [
+        (no_quorum && can_recover(reply), "e2d recover  # dry run; first try to restart the unreachable nodes"),
+        (no_quorum || core(&[Core::NotEnoughNodes, Core::PeerHasData]), "e2d status  # on the other nodes"),
+        (core(TRANSIENT_WAITS), WATCH),
+        (core(&[Core::Paused]), "e2d resume"),
+        (core(&[Core::HoldActive]), "e2d release"),
+        (core(&[Core::LeaderUnsupervised]), "e2d status  # on the leader"),
+        (core(&[Core::ImportRequired]), "e2d snapshot import --help"),
+        (core(&[Core::EtcdAuthEnabled]), "etcdctl auth disable"),
+        (core(&[Core::NoSnapshot, Core::OrphanedBackups, Core::LineageNotFound]), "e2d snapshot list"),
+        (core(&[Core::SnapshotDamaged, Core::SnapshotUnreadable, Core::SnapshotNotFound]), "e2d snapshot list"),
+        (core(&[Core::StoreUnreachable, Core::StoreAccessDenied, Core::StoreInvalid, Core::StoreNotShared]), DOCTOR),
+        (run(&[Run::LifecycleRuleDangerous, Run::LifecycleRulesUnreadable]), DOCTOR),
+        (run(&[Run::DiscoveryFailed, Run::LifecycleHookFailed]), DOCTOR),
+        (run(&[Run::DataDiskMissing]), "lsblk"),
+        (run(&[Run::EtcdCrashLoop]) || is(condition, &[Code::DaemonStalled]), LOG),
+        (is(condition, &[Code::SocketAccessDenied]), "sudo e2d status"),
+        (reply.down, "systemctl status e2d"),
+    ];
+    rules.into_iter().find_map(|(applies, command)| applies.then_some(command)).unwrap_or(WHY)
+}
+
+/// Whether recovery is an option: there is a backup store, and too few members are reachable for a quorum.
+fn can_recover(reply: &StatusReply) -> bool {
+    let others = reply.peers.iter().filter(|peer| peer.alive && peer.phase != "empty").count();
+    let voters = reply.members.iter().filter(|member| !member.learner).count();
+    reply.store.is_some() && !quorum::reached(others + usize::from(reply.phase != "empty"), voters)
+}
+
+#[cfg(test)]
+pub(super) mod tests;

@@ -1,0 +1,108 @@
+//! The state of each member as seen from one node, and the tables of members and peers.
+
+use super::text::{WIDTH, elide, width};
+use crate::admin::v1::{Member, Peer, StatusReply};
+use e2d_core::id::NodeId;
+use e2d_terminal::output::Table;
+
+/// Names are never shortened below this width.
+const MIN_NAME_WIDTH: usize = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum State {
+    Up,
+    Diverged,
+    /// Its etcd is in contact with the leader, but its daemon is unreachable.
+    Unsupervised,
+    NotServing,
+    Unreachable,
+    NotStarted,
+    Unknown,
+}
+
+impl State {
+    /// Combines Raft contact, which only the leader observes, with what the member's node reports in gossip.
+    pub(super) fn of(member: &Member, reply: &StatusReply) -> Self {
+        if !member.started {
+            return Self::NotStarted;
+        }
+        if member.remembered {
+            return Self::Unknown;
+        }
+        if member.in_doubt {
+            return Self::Diverged;
+        }
+        if member.name == reply.name {
+            return if reply.serves && reply.etcd == "open" { Self::Up } else { Self::NotServing };
+        }
+        // During a migration, members that do not run under e2d have no node ID in their name.
+        let node = member.name.rsplit_once('-').map(|(_, id)| id);
+        let node = node.filter(|id| id.len() == 16 && id.parse::<NodeId>().is_ok());
+        let peer = reply.peers.iter().find(|peer| peer.alive && node == Some(peer.node.as_str()));
+        match (peer, member.present) {
+            // A new leader has not counted any Raft traffic yet, so the peer's own report takes precedence.
+            (Some(peer), present) if is_serving(peer) && peer.serves.or(present) != Some(false) => Self::Up,
+            (Some(peer), _) if peer.etcd.is_empty() => Self::Unknown,
+            (Some(_), _) => Self::NotServing,
+            (None, Some(true)) if node.is_some() => Self::Unsupervised,
+            (None, Some(true)) => Self::Up,
+            (None, None) if node.is_none() => Self::Unknown,
+            (None, _) => Self::Unreachable,
+        }
+    }
+
+    pub(super) fn label(self) -> &'static str {
+        match self {
+            Self::Up => "up",
+            Self::Diverged => "diverged",
+            Self::Unsupervised => "unsupervised",
+            Self::NotServing => "not serving",
+            Self::Unreachable => "unreachable",
+            Self::NotStarted => "not started",
+            Self::Unknown => "unknown",
+        }
+    }
+}
+
+/// Whether a peer serves clients. Older daemons do not report `serves`.
+pub(super) fn is_serving(peer: &Peer) -> bool {
+    peer.alive && peer.etcd == "open" && peer.serves != Some(false)
+}
+
+/// Renders the members. Only names are shortened to fit: IDs and URLs get pasted into commands.
+pub(super) fn table(reply: &StatusReply) -> String {
+    let render = |name_width: usize| {
+        let mut table = Table::new(&["MEMBER", "NAME", "PEER URL", "ROLE", "STATUS"]);
+        for member in &reply.members {
+            let role = match (member.learner, member.remembered) {
+                (true, _) => "learner",
+                (false, true) => "member",
+                (false, false) => "voter",
+            };
+            let name = elide(&member.name, name_width);
+            table.row([&member.id, &name, &member.peer_url, role, State::of(member, reply).label()].map(str::to_owned));
+        }
+        table.text()
+    };
+    let longest = reply.members.iter().map(|member| width(&member.name)).max().unwrap_or(0);
+    let excess = render(longest).lines().map(width).max().unwrap_or(0).saturating_sub(WIDTH);
+    render(longest.saturating_sub(excess).max(MIN_NAME_WIDTH))
+}
+
+pub(super) fn peer_table(peers: &[Peer]) -> String {
+    let mut table = Table::new(&["PEER", "GOSSIP ADDRESS", "REACHABLE", "PHASE", "ETCD"]);
+    for peer in peers {
+        let (reachable, etcd) = if peer.alive { ("yes", etcd_state(&peer.etcd)) } else { ("no", "unknown") };
+        table.row([&peer.node, &peer.address, reachable, &peer.phase, etcd].map(str::to_owned));
+    }
+    table.text()
+}
+
+/// Translates the API's etcd state for display.
+pub(super) fn etcd_state(state: &str) -> &str {
+    match state {
+        "open" => "running",
+        "gated" => "closed to clients",
+        other => other,
+    }
+}

@@ -1,0 +1,210 @@
+//! Renders a status reply as text, for `e2d status`, `e2d members` and `e2d plan`. Pure.
+
+use super::code::Code;
+use super::text::{self, duration};
+use super::{health, members};
+use crate::admin::v1::{Condition, Database, Drill, Health, Lineage, StatusReply, Store};
+use indicatif::BinaryBytes;
+use jiff::Timestamp;
+use std::collections::BTreeSet;
+
+/// Remaining validity below which a certificate is listed.
+const EXPIRY_NOTICE_SECONDS: i64 = 30 * 24 * 3600;
+
+/// Renders the health line, the details, the tables and the next command. `source` is where a saved member list is from.
+pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> String {
+    let Health { state, reason, message, next } = reply.health.clone().unwrap_or_else(|| health::assess(reply, now));
+    let cause = if reason.is_empty() { message } else { format!("{reason}: {message}") };
+    let headline = text::truncate(&format!("{state}: {cause}"));
+
+    let mut lines = Lines::default();
+    lines.node(reply);
+    lines.cluster(reply);
+    for certificate in &reply.certificates {
+        if certificate.not_after_seconds < now.as_second() + EXPIRY_NOTICE_SECONDS {
+            lines.add("tls", &health::describe_expiry(certificate, now));
+        }
+    }
+    if let Some(hold) = &reply.hold {
+        lines.add("hold", &format!("{} remaining: {}", duration(hold.seconds), hold.reason));
+    }
+    // Print each problem in full exactly once: in the headline, as a wait, or here.
+    let mut printed: BTreeSet<String> = waits(reply).into_iter().collect();
+    for Health { reason, message, .. } in health::problems(reply, now) {
+        let problem = format!("{reason}: {message}");
+        if !headline.ends_with(&problem) && printed.insert(problem.clone()) {
+            lines.add("problem", &problem);
+        }
+    }
+    lines.plan(reply);
+
+    let mut sections = vec![headline + "\n", lines.0];
+    sections.extend((!reply.members.is_empty()).then(|| member_list(reply, source)));
+    sections.extend((!reply.peers.is_empty()).then(|| members::peer_table(&reply.peers)));
+    sections.extend((!next.is_empty()).then(|| format!("Next: {next}\n")));
+    sections.join("\n")
+}
+
+/// Renders the member list, preceded by what else is known if the daemon is down.
+pub(crate) fn members(reply: &StatusReply, source: &str) -> String {
+    let mut lines = Lines::default();
+    if reply.down {
+        lines.daemon(reply);
+        lines.cluster(reply);
+        lines.plan(reply);
+    }
+    lines.0 + &member_list(reply, source)
+}
+
+/// Renders the current actions and waits.
+pub(crate) fn plan(reply: &StatusReply) -> String {
+    let mut lines = Lines::default();
+    if reply.age_seconds >= health::STALE_SECONDS {
+        lines.add("problem", &format!("{}: {}", Code::DaemonStalled, health::stalled(reply.age_seconds)));
+    }
+    for condition in &reply.degraded {
+        lines.add("problem", &coded(condition));
+    }
+    lines.plan(reply);
+    if lines.0.is_empty() { "nothing to do\n".to_owned() } else { lines.0 }
+}
+
+/// Describes each wait, with its reason code unless the daemon predates codes.
+pub(crate) fn waits(reply: &StatusReply) -> Vec<String> {
+    if reply.waiting.is_empty() { reply.waits.clone() } else { reply.waiting.iter().map(coded).collect() }
+}
+
+fn coded(condition: &Condition) -> String {
+    format!("{}: {}", condition.reason, condition.message)
+}
+
+fn member_list(reply: &StatusReply, source: &str) -> String {
+    let table = members::table(reply);
+    let is_saved = reply.down || reply.members.iter().any(|member| member.remembered);
+    if is_saved { format!("members   {source}\n\n{table}") } else { table }
+}
+
+/// Labelled, wrapped lines.
+#[derive(Default)]
+struct Lines(String);
+
+impl Lines {
+    fn add(&mut self, label: &str, value: &str) {
+        self.0 += &text::wrap(&format!("{label:<10}"), value, 12);
+    }
+
+    fn daemon(&mut self, reply: &StatusReply) {
+        let is_down = reply.waiting.iter().any(|wait| wait.reason == Code::DaemonDown.to_string());
+        self.add("daemon", if is_down { "not running" } else { "not reachable" });
+    }
+
+    fn node(&mut self, reply: &StatusReply) {
+        let StatusReply { node, name, phase, etcd_version, role, term, index, revision, .. } = reply;
+        if reply.down {
+            self.daemon(reply);
+            self.add("node", &if node.is_empty() { "no node ID".to_owned() } else { format!("{node} ({phase})") });
+            self.add("disk", &reply.data);
+            return;
+        }
+        self.add("node", &format!("{name} ({phase})"));
+        let state = match (reply.etcd.as_str(), reply.serves) {
+            ("open", true) => "serving",
+            ("open", false) => "running, not serving",
+            (other, _) => members::etcd_state(other),
+        };
+        let role = if role == "none" { String::new() } else { format!(", {role}") };
+        self.add("etcd", &format!("{etcd_version}{role}, {state}"));
+        if *term > 0 {
+            self.add("raft", &format!("term {term}, index {index}, revision {revision}"));
+        }
+        if let Some(Database { bytes, used_bytes, quota_bytes, full_in_seconds }) = reply.database {
+            let (size, used) = (BinaryBytes(bytes), BinaryBytes(used_bytes));
+            let quota = if quota_bytes > 0 { format!(" of {} quota", BinaryBytes(quota_bytes)) } else { String::new() };
+            let full = full_in_seconds.map(|left| format!("; full in {} at the current growth rate", duration(left)));
+            self.add("database", &format!("{size}{quota}, {used} in use{}", full.unwrap_or_default()));
+        }
+    }
+
+    fn cluster(&mut self, reply: &StatusReply) {
+        if let Some(Lineage { id, epoch, state, cluster, ending, archive, revision, .. }) = &reply.lineage {
+            self.add("lineage", &format!("{id} epoch {epoch} {state}, cluster {cluster}"));
+            if !ending.is_empty() {
+                self.add("", &format!("requested: {ending}"));
+            }
+            if !archive.is_empty() {
+                self.add("", &format!("final snapshot: {archive}, revision {revision}"));
+            }
+        } else {
+            self.add("lineage", "unknown");
+        }
+        if let Some(store) = &reply.store {
+            self.store(store);
+        }
+    }
+
+    fn store(&mut self, store: &Store) {
+        let Store { verified, archives, closed, left_out, newest_epoch, newest_revision, reaches_revision, .. } = store;
+        self.add("backups", &store.url);
+        let mut detail = |line: String| self.add("", &line);
+        if !store.trouble.is_empty() {
+            detail(format!("error: {}", store.trouble));
+        }
+        // A store that could not be listed is not an empty one.
+        if store.trouble.is_empty() || *archives > 0 {
+            detail(format!("{verified} of {archives} snapshots verified"));
+        }
+        if *closed > 0 {
+            detail(format!("{closed} more cannot be opened on this node; see `e2d snapshot list`"));
+        }
+        if *left_out > 0 {
+            detail(format!("{left_out} older snapshots exceed the listing limit and are ignored; delete some"));
+        }
+        if *newest_epoch > 0 {
+            let age = store.newest_age_seconds.map(|age| format!(", taken {} ago", duration(age))).unwrap_or_default();
+            detail(format!("latest snapshot: revision {newest_revision} of epoch {newest_epoch}{age}"));
+            if reaches_revision > newest_revision {
+                detail(format!("deltas: up to revision {reaches_revision}"));
+            }
+        }
+        match (store.lag_revisions, store.lag_seconds) {
+            // Documented scripts match "lacks nothing".
+            (Some(0), _) => detail("lag: none, the backup store lacks nothing".to_owned()),
+            (Some(lag), Some(seconds)) => detail(format!("lag: {lag} revisions, {seconds:.1} s")),
+            _ => {}
+        }
+        if let Some(Lineage { id, epoch, state, .. }) = &store.lineage {
+            detail(format!("lineage {id} epoch {epoch} {state}"));
+        }
+        if let Some(drill) = &store.drill {
+            self.drill(drill);
+        }
+    }
+
+    fn drill(&mut self, drill: &Drill) {
+        let (revision, ago) = (drill.revision, duration(drill.age_seconds));
+        let result = match (drill.fetch_seconds, drill.restore_seconds, drill.start_seconds) {
+            (Some(fetch), Some(restore), Some(start)) => format!(
+                "passed {ago} ago: restored revision {revision} in {:.1} s (fetch {fetch:.1} s, restore {restore:.1} s, \
+                 start {start:.1} s)",
+                fetch + restore + start
+            ),
+            _ => format!("failed {ago} ago at revision {revision}: {}", drill.fault),
+        };
+        self.add("drill", &result);
+    }
+
+    fn plan(&mut self, reply: &StatusReply) {
+        for action in &reply.acts {
+            self.add("action", action);
+        }
+        for wait in waits(reply) {
+            self.add(if reply.down { "problem" } else { "waiting" }, &wait);
+        }
+        for advice in reply.advice.iter().filter(|line| !reply.degraded.iter().any(|found| found.message == **line)) {
+            self.add("advice", advice);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests;

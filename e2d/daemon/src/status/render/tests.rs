@@ -1,0 +1,98 @@
+//! Layout and content of the status text.
+
+use super::*;
+use crate::metrics::Picture;
+use crate::status::convert::condition;
+use crate::status::health::tests::leader;
+use std::time::Duration;
+
+fn rendered(reply: &StatusReply) -> String {
+    status(reply, "", Timestamp::UNIX_EPOCH)
+}
+
+fn with_store(store: Store) -> String {
+    rendered(&StatusReply { store: Some(store), ..leader() })
+}
+
+#[test]
+fn health_comes_first_and_the_next_command_last() {
+    let healthy = rendered(&leader());
+    assert!(healthy.starts_with("healthy: etcd is serving; 3 of 3 members are up\n\n"), "{healthy}");
+    assert!(!healthy.contains("Next:"), "{healthy}");
+    let paused = rendered(&StatusReply { serves: false, waiting: vec![condition("Paused", "by root")], ..leader() });
+    assert!(paused.starts_with("unavailable: Paused: by root\n\n"), "{paused}");
+    assert!(paused.ends_with("\n\nNext: e2d resume\n"), "{paused}");
+}
+
+#[test]
+fn waits_of_an_older_daemon_are_shown_without_codes() {
+    let reply = StatusReply { waits: vec!["evict: no code".into()], ..leader() };
+    assert_eq!(plan(&reply), "waiting   evict: no code\n");
+}
+
+#[test]
+fn long_ec2_names_and_ipv6_fit_120_columns() {
+    const HOST: &str = "[2600:1f18:aaaa:bbbb:cccc:dddd:eeee:ffff]";
+    let mut reply = leader();
+    for member in &mut reply.members {
+        member.name = format!("ip-172-131-255-254.ap-southeast-2.compute.internal-{}", member.id);
+        member.peer_url = format!("https://{HOST}:23800");
+    }
+    reply.name = reply.members[0].name.clone();
+    reply.members[1].learner = true;
+    (reply.peers[0].address, reply.peers[0].etcd) = (format!("{HOST}:17980"), "gated".into());
+    reply.peers[1].alive = false;
+    reply.lineage = Some(Lineage { archive: "a".repeat(64), revision: i64::MAX, ..Lineage::default() });
+    let long = format!("cannot reach {HOST}; ").repeat(6) + "end";
+    reply.waiting = vec![condition("RetryBackoff", &long)];
+    let output = rendered(&reply);
+    for line in [&output, &members(&reply, ""), &plan(&reply)].iter().flat_map(|text| text.lines()) {
+        assert!(line.len() <= 120, "{line}");
+    }
+    let headline = output.lines().next().unwrap();
+    assert!(headline.starts_with("degraded: MemberUnsupervised: ") && headline.ends_with("..."), "{output}");
+    // Nothing but the middle of a name is lost.
+    let unwrapped = output.replace("\n            ", " ");
+    let cause = health::assess(&reply, Timestamp::UNIX_EPOCH).message;
+    assert!(unwrapped.contains(&long) && unwrapped.contains(&cause), "{output}");
+    assert!(output.contains(&format!("0000000000000003  ip-172-131-255-...0003  https://{HOST}:23800")), "{output}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_old_picture_says_how_old_it_is() {
+    let picture = Picture { status: leader(), ..Picture::default() };
+    assert!(rendered(&picture.shown()).starts_with("healthy: "));
+    tokio::time::advance(Duration::from_secs(42)).await;
+    assert!(rendered(&picture.shown()).starts_with("unavailable: DaemonStalled: this status is 42 s old"));
+    assert!(plan(&picture.shown()).contains("DaemonStalled: this status is 42 s old"));
+}
+
+#[test]
+fn the_newest_archive_is_shown_with_its_age() {
+    let shown = |newest_age_seconds| {
+        with_store(Store { newest_epoch: 2, newest_revision: 14, newest_age_seconds, ..Store::default() })
+    };
+    assert!(shown(Some(7260)).contains("latest snapshot: revision 14 of epoch 2, taken 2 h 1 min ago\n"));
+    assert!(shown(None).contains("latest snapshot: revision 14 of epoch 2\n"));
+}
+
+/// S21: the status shows the current RPO, and the result and duration of the last restore drill.
+#[test]
+fn what_a_disaster_would_cost_is_shown() {
+    let lag = |lag_revisions, lag_seconds| with_store(Store { lag_revisions, lag_seconds, ..Store::default() });
+    assert!(lag(Some(3), Some(1.25)).contains("lag: 3 revisions, 1.2 s\n"));
+    assert!(lag(Some(0), Some(0.0)).contains("lacks nothing\n"));
+    assert!(!lag(None, None).contains("lag:"), "unknown on this node");
+    let drill = Drill { revision: 812, age_seconds: 7260, fault: "hash mismatch".to_owned(), ..Drill::default() };
+    let of = |drill: &Drill| with_store(Store { drill: Some(drill.clone()), ..Store::default() });
+    assert!(of(&drill).contains("drill     failed 2 h 1 min ago at revision 812: hash mismatch\n"));
+    let [fetch_seconds, restore_seconds, start_seconds] = [Some(2.5), Some(1.0), Some(0.5)];
+    let passed = Drill { fetch_seconds, restore_seconds, start_seconds, fault: String::new(), ..drill };
+    assert!(of(&passed).contains("restored revision 812 in 4.0 s (fetch 2.5 s, restore 1.0 s, start 0.5 s)\n"));
+}
+
+#[test]
+fn archives_that_are_not_looked_at_are_counted() {
+    let shown = |left_out| with_store(Store { archives: 5000, left_out, ..Store::default() });
+    assert!(shown(7).contains("7 older snapshots") && !shown(0).contains("older snapshots"));
+}
