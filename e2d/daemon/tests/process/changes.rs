@@ -1,4 +1,4 @@
-//! T4, S3, S15: what is recorded between two archives is what etcd did, at every revision, and nothing is lost on a stop.
+//! T4, S3, S15: deltas reproduce every revision between snapshots, and a graceful stop loses no write.
 
 use crate::orders::calm;
 use crate::rig::{Cluster, PATIENCE};
@@ -210,7 +210,7 @@ async fn a_stop_leaves_everything_in_the_store() -> Result<()> {
     let words =
         ["restore", "--snapshot-url", &store, "--into", folder.as_str(), "--etcd-bin-dir", programs.as_str(), "--yes"];
     let said = cluster.say(0, &words)?;
-    ensure!(said.contains("with all changes since, to revision 301"), "{said}");
+    ensure!(said.contains("plus deltas to revision 301"), "{said}");
     cluster.passed(&calm())
 }
 
@@ -218,7 +218,8 @@ async fn a_stop_leaves_everything_in_the_store() -> Result<()> {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_archive_is_broken_off_by_a_stop() -> Result<()> {
     let mut cluster = Cluster::new("broken-off", EtcdVersion::V3_6, 1)?;
-    let begun = |cluster: &Cluster| Ok::<_, anyhow::Error>(cluster.log(0)?.matches("take a full archive").count());
+    let begun =
+        |cluster: &Cluster| Ok::<_, anyhow::Error>(cluster.log(0)?.matches("take and verify a snapshot").count());
     let mut random = StdRng::seed_from_u64(7);
     // Some may be done before they are stopped.
     for _ in 0..10 {
@@ -241,8 +242,8 @@ async fn an_archive_is_broken_off_by_a_stop() -> Result<()> {
         }
         ensure!(cluster.stop(0)?.success());
         let log = cluster.log(0)?;
-        ensure!(!log.contains("an act failed"), "a stop is taken for a failure");
-        if log.contains("broken off, for this process stops") {
+        ensure!(!log.contains("action failed"), "a stop is taken for a failure");
+        if log.contains("action cancelled by shutdown") {
             return cluster.passed(&LogGate::new());
         }
     }
@@ -271,12 +272,14 @@ async fn a_record_that_is_cut_off_begins_anew() -> Result<()> {
         if is_archive { Fate::Refused(503) } else { Fate::Pass }
     });
     cluster.signal(0, Signal::CONT)?;
-    cluster.until(0, "it to say so", |status| status["store"]["not_recorded"].to_string().contains("was cut off"))?;
+    cluster
+        .until(0, "it to say so", |status| status["store"]["not_recorded"].to_string().contains("chain is broken"))?;
+    cluster.health(0, "degraded: DeltasStalled")?;
     line.judge(|_| Fate::Pass);
     cluster.until(0, "another archive", |status| status["store"]["newest_revision"] == 302)?;
     client.put("k", "1", None).await?;
     cluster.until(0, "the record to go on", |status| status["store"]["reaches_revision"] == 303)?;
-    let message = "the record of changes is cut off, another archive is needed";
+    let message = "DeltaChainBroken";
     cluster.passed(&calm().allow(message, "history was compacted before it was recorded"))
 }
 
@@ -316,7 +319,7 @@ fn a_history_that_went_back_is_not_gone_on_with() -> Result<()> {
     cluster.until(0, "another archive", |status| status["store"]["newest_revision"] == 6)?;
     put(&cluster, "last")?;
     cluster.until(0, "the record to go on", |status| status["store"]["reaches_revision"] == 7)?;
-    let message = "the record of changes is cut off, another archive is needed";
+    let message = "DeltaChainBroken";
     cluster.passed(&calm().allow(message, "the disk went back"))
 }
 
@@ -351,6 +354,6 @@ fn what_no_rule_keeps_is_deleted() -> Result<()> {
     let url = format!("file://{store}/");
     let left = cluster
         .say(0, &["snapshot", "prune", "--snapshot-url", &url, "--snapshot-retention-time", "1h", "--dry-run"])?;
-    ensure!(left == "may go  0 pieces of recorded changes\n", "{left}");
+    ensure!(left == "would delete  0 deltas\n", "{left}");
     cluster.passed(&calm())
 }

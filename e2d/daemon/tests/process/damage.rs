@@ -12,9 +12,9 @@ use std::os::unix::fs::PermissionsExt as _;
 
 fn gate() -> LogGate {
     calm()
-        .allow("an act failed", "the first restore or start fails")
+        .allow("action failed", "the first restore or start fails")
         .allow("degraded", "the damage is reported")
-        .allow("data set aside", "a resync quarantines the data")
+        .allow("quarantined etcd data", "a resync quarantines the data")
 }
 
 fn is_degraded(status: &Value, reason: &str) -> bool {
@@ -106,7 +106,7 @@ fn a_fault_that_survives_a_resync_is_resynced_only_once() -> Result<()> {
     cluster.stop(0)?;
     cluster.start(0)?;
     cluster.until(0, "it to fail after a restart", is_failing)?;
-    assert_eq!(cluster.log(0)?.matches("data set aside").count(), 1);
+    assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
     fs_err::remove_file(cluster.data_dir(0).with_file_name("broken"))?;
     cluster.serves(0)?;
     assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
@@ -121,12 +121,12 @@ mod slow {
     fn a_member_that_hangs_on_its_data_is_resynced() -> Result<()> {
         let (cluster, old) = with_failing_etcd("hang", "member/snap/poison", "exec sleep 600")?;
         wait_for(PATIENCE * 3, "two hangs", || -> Result<()> {
-            ensure!(cluster.log(0)?.matches("killing hung etcd").count() == 2);
+            ensure!(cluster.log(0)?.matches("EtcdHung").count() == 2);
             Ok(())
         })?;
         cluster.serves(0)?;
         assert_ne!(cluster.status(0)?["node"], old);
         assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
-        cluster.passed(&gate().allow("killing hung etcd", "it hangs twice"))
+        cluster.passed(&gate().allow("EtcdHung", "it hangs twice"))
     }
 }

@@ -1,10 +1,12 @@
-//! Machines that die at each step of everything that is done with backups: before the store hears of it, when it is done and nobody was told, and while a
-//! program works (S3, S15, S19).
+//! Crashes at every step of backup, pruning, restore and pause (S3, S15, S19).
 //!
-//! Each walk is a list of moments, in the order in which they come. One that never comes fails it, and so does a write that no walk names.
+//! A node is killed before a request reaches the store, before its response arrives, or while a tool runs. Each test
+//! lists its crash points in order. It fails if one is never reached, or if a kind of write has no crash point.
+//!
+//! Limitation: these tests use one node. The same crashes in a three-node cluster are only simulated.
 
 use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::rig::{Cluster, PATIENCE, is_waiting};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::archive::{self, Outcome};
@@ -369,9 +371,7 @@ async fn a_death_at_any_step_of_a_backup_costs_nothing() -> Result<()> {
     stage.start()?;
     stage.open();
     stage.has_all()?;
-    stage.passed(
-        &calm().allow("some archives or their checks cannot be read", "one that is half deleted has lost its key"),
-    )
+    stage.passed(&calm().allow("SnapshotUnreadable", "one that is half deleted has lost its key"))
 }
 
 /// S3 S9 S15 S19: a machine that takes the place of a lost one dies at each step of its restore, again and again, and has everything in the end.
@@ -403,7 +403,10 @@ fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
     // One that fails half-way leaves nothing either.
     stage.start()?;
     stage.judge(|kind| if kind == "GET segment" { Fate::Refused(500) } else { Fate::Pass });
-    stage.cluster.until(0, "it to fail", |status| status["failures"].to_string().contains("segment"))?;
+    stage.cluster.until(0, "it to fail", |status| {
+        let failures = status["failures"].to_string();
+        failures.contains("RestoreFailed") && failures.contains("cannot download delta")
+    })?;
     ensure!(stage.cluster.stop(0)?.success());
     let left = in_clear(&stage.cluster.data_dir(0))?;
     ensure!(left.is_empty(), "S19: {left:?}");
@@ -411,7 +414,7 @@ fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
     stage.start()?;
     stage.open();
     stage.has_all()?;
-    stage.passed(&calm().allow("an act failed", "the changes are refused once"))
+    stage.passed(&calm().allow("action failed", "the changes are refused once"))
 }
 
 /// S16: what a machine had sent before it died reaches the store when another epoch lives there: an archive and recorded changes, both newer than what the new epoch
@@ -487,8 +490,7 @@ fn a_death_at_any_step_of_a_pause_costs_nothing() -> Result<()> {
                 let is_archived = revision(&status["store"], "newest_revision") >= revision(&status, "revision");
                 let runs = status["serves"] == true && is_archived;
                 // Said again for as long as nobody has heard of it.
-                if verb.is_none() && (runs || status["waits"].to_string().contains("goes on when somebody resumes it"))
-                {
+                if verb.is_none() && (runs || is_waiting(&status, "Paused")) {
                     // If it runs, its disk has something then that no archive has.
                     stage.write()?;
                     verb = Some(stage.cluster.begin(0, words)?);
@@ -532,9 +534,12 @@ fn a_sealed_disk_is_lost_before_its_archive_is_stored() -> Result<()> {
 
     stage.start()?;
     stage.open();
-    let is_paused = |status: &Value| status["waits"].to_string().contains("goes on when somebody resumes it");
+    let is_paused = |status: &Value| is_waiting(status, "Paused");
     stage.cluster.until(0, "what is left to be kept", is_paused)?;
-    stage.cluster.say(0, &["resume"])?;
+    ensure!(stage.cluster.health(0, "unavailable: Paused")?.ends_with("Next: e2d resume\n"));
+    let (result, progress) = stage.cluster.outputs(0, &["resume"])?;
+    ensure!(progress.contains("submitting the resume request") && progress.contains("note: epoch "), "{progress}");
+    ensure!(result.lines().count() == 1 && result.contains("is live and serving"), "{result}");
     stage.has_all()?;
     stage.passed(&calm())
 }

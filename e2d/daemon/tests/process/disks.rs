@@ -1,7 +1,7 @@
-//! What a node finds on its disk when it starts.
+//! Mismatched, missing, corrupt and full data directories, and the status that each one produces.
 
 use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::rig::{Cluster, PATIENCE, is_waiting};
 use anyhow::{Result, ensure};
 use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, wait_for};
@@ -19,11 +19,11 @@ fn data_of_a_newer_etcd_is_refused_untouched() -> Result<()> {
     cluster.start(0)?;
     let code = cluster.ended(0)?;
     let log = cluster.log(0)?;
-    ensure!(code == Some(78) && log.contains("its cluster ran etcd 3.6, and the etcd here is 3.4"), "{code:?}: {log}");
+    ensure!(code == Some(78) && log.contains("cluster version is 3.6, but etcd 3.4"), "{code:?}: {log}");
     cluster.install(EtcdVersion::V3_6)?;
     cluster.serve()?;
     ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "yes");
-    cluster.passed(&calm().allow("refusing to run", "the etcd was too old"))
+    cluster.passed(&calm().allow("DataTooNew", "the etcd was too old"))
 }
 
 /// S6, S14: a member that is started beside another cluster's store ends with 78, and neither is touched; one whose etcd runs
@@ -49,17 +49,18 @@ fn data_beside_another_clusters_store_is_refused_untouched() -> Result<()> {
     cluster.keep_backups_in(&url(&theirs));
     cluster.start_with(0, &["--snapshot-interval", "1s"])?;
     cluster.until(0, "it to serve and to say whose the store is", |status| {
-        status["serves"] == true && status["waits"].to_string().contains("nothing is backed up into it")
+        status["serves"] == true && is_waiting(status, "LineageMismatch")
     })?;
+    cluster.health(0, "degraded: LineageMismatch")?;
     ensure!(cluster.stop(0)?.success());
     cluster.start(0)?;
     let (code, log) = (cluster.ended(0)?, cluster.log(0)?);
-    ensure!(code == Some(78) && log.contains("the data directory belongs to lineage"), "{code:?}: {log}");
+    ensure!(code == Some(78) && log.contains("error: LineageMismatch: "), "{code:?}: {log}");
     ensure!(fs_err::read(theirs.join("lineage"))? == object, "the store was written to");
     cluster.keep_backups_in(&url(&ours));
     cluster.serve()?;
     ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "yes");
-    cluster.passed(&calm().allow("refusing to run", "the store is another cluster's"))
+    cluster.passed(&calm().allow("LineageMismatch", "the store is another cluster's"))
 }
 
 /// S19: a restore that was cut short leaves no copy of the database behind.
@@ -81,7 +82,7 @@ fn a_node_that_is_down_is_shown_by_its_disk_and_the_store() -> Result<()> {
     let mut cluster = Cluster::new("down", EtcdVersion::V3_6, 1)?;
     for verb in ["status", "members"] {
         let nothing = cluster.refuses(0, 75, &[verb])?;
-        ensure!(nothing.contains("no daemon answers") && !cluster.data_dir(0).exists(), "{nothing}");
+        ensure!(nothing.contains("error: DaemonDown: ") && !cluster.data_dir(0).exists(), "{nothing}");
     }
     cluster.serve()?;
     let up = cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
@@ -93,27 +94,31 @@ fn a_node_that_is_down_is_shown_by_its_disk_and_the_store() -> Result<()> {
     let words = ["status", "--output", "json", "--config", config.as_str()];
     let output = cluster.run(0, &words)?;
     ensure!(output.status.code() == Some(75), "it is no success: {}", output.status);
-    ensure!(String::from_utf8_lossy(&output.stderr).contains("no daemon answers"));
+    ensure!(String::from_utf8_lossy(&output.stderr).contains("error: DaemonDown: "));
     let down: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     ensure!(down["down"] == true && down["node"] == up["node"] && down["phase"] == "member", "{down:#}");
     ensure!(down["lineage"] == up["lineage"] && down["store"]["lineage"] == up["lineage"], "{down:#}");
     ensure!(down["store"]["newest_revision"] == up["store"]["newest_revision"], "{down:#}");
+    ensure!(down["health"]["state"] == "unavailable" && down["health"]["reason"] == "DaemonDown", "{down:#}");
     let member = up["members"][0]["id"].as_str().unwrap_or("none");
     ensure!(down["data"].as_str().is_some_and(|data| data.contains(member)), "{down:#}");
     let table = String::from_utf8(cluster.run(0, &["status"])?.stdout)?;
-    ensure!(table.starts_with("daemon    does not run") && table.contains("nothing is supervised"), "{table}");
+    ensure!(table.starts_with("unavailable: DaemonDown: ") && table.contains("daemon    not running"), "{table}");
     // Only the daemon was told where the store is.
-    ensure!(table.contains("which store of backups this node uses is not known here"), "{table}");
-    ensure!(!table.contains("\nstore ") && !table.contains("cannot be used"), "{table}");
+    ensure!(table.contains("StoreUnknown: "), "{table}");
+    ensure!(!table.contains("\nbackups ") && !table.contains("StoreUnreachable"), "{table}");
     let output = cluster.run(0, &["members", "--output", "json", "--config", config.as_str()])?;
     ensure!(output.status.code() == Some(75), "it is no success: {}", output.status);
     let members: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     ensure!(members.as_array().map(Vec::len) == Some(1) && members[0]["id"] == member, "{members:#}");
     ensure!(members[0]["peer_url"] == up["members"][0]["peer_url"] && members == down["members"], "{members:#}");
     let table = String::from_utf8(cluster.run(0, &["members", "--config", config.as_str()])?.stdout)?;
-    ensure!(table.starts_with("daemon    does not run\nmembers   as this disk last heard of them\n"), "{table}");
-    ensure!(table.contains("\nstore     file://") && table.contains(member), "{table}");
-    ensure!(table.contains("nothing is supervised"), "{table}");
+    ensure!(
+        table.starts_with("daemon    not running\n") && table.contains("list, from the data directory\n"),
+        "{table}"
+    );
+    ensure!(table.contains("\nbackups   file://") && table.contains(member), "{table}");
+    ensure!(table.contains("DaemonDown: "), "{table}");
     // It only looked: the node starts as ever.
     cluster.serve()?;
     cluster.passed(&calm())
@@ -125,7 +130,7 @@ fn a_missing_data_disk_is_named() -> Result<()> {
     let mut cluster = Cluster::new("no-disk", EtcdVersion::V3_6, 1)?;
     let mark = cluster.data_dir(0).with_extension("mark");
     cluster.start_with(0, &["--data-disk", mark.as_str()])?;
-    let waiting = "waiting for the data disk, nothing is started";
+    let waiting = "DataDiskMissing";
     e2d_testkit::wait_for(PATIENCE, "the node to wait", || -> Result<()> {
         ensure!(cluster.log(0)?.contains(waiting));
         Ok(())
@@ -134,18 +139,18 @@ fn a_missing_data_disk_is_named() -> Result<()> {
     fs_err::write(&config, format!("data-disk = \"{mark}\"\n"))?;
     let shown = cluster.run(0, &["status", "--config", config.as_str()])?;
     let shown = String::from_utf8(shown.stdout)?;
-    ensure!(shown.contains("the data disk is not there") && shown.contains(mark.as_str()), "{shown}");
-    ensure!(!shown.contains("does not run: nothing") && !cluster.data_dir(0).exists(), "{shown}");
+    ensure!(shown.starts_with("unavailable: DataDiskMissing: ") && shown.contains(mark.as_str()), "{shown}");
+    ensure!(!shown.contains("DaemonDown") && !cluster.data_dir(0).exists(), "{shown}");
     fs_err::write(&mark, "")?;
     cluster.serves(0)?;
     cluster.passed(&calm().allow(waiting, "it is not there"))
 }
 
 /// What is logged of an alarm that etcd raises over members that differ.
-const NOTICED: &str = "etcd has found that members differ, and takes no writes until it is known who";
+const NOTICED: &str = "CorruptAlarm";
 
 /// What is logged of an alarm that was in an archive.
-const TAKEN_BACK: &str = "an alarm came with the archive, and is taken back";
+const TAKEN_BACK: &str = "RestoredAlarmDisarmed";
 
 /// S3 S6 S13: a member whose disk gives back something else than was written is found while it runs, and filled again by the
 /// others, a follower or the leader itself; where etcd has noticed too it takes no writes until then (3.4 notices nothing here),
@@ -195,14 +200,14 @@ fn a_member_whose_data_goes_bad_is_filled_again() -> Result<()> {
             let reads = || cluster.etcdctl(bad, &["get", "here", "--print-value-only", "--consistency", "s"]);
             writes && aside && voters.count() == 3 && reads().is_ok_and(|words| words.trim() == "the-right-words")
         })?;
-        let why = (0..3).map(|n| cluster.say(n, &["why"])).collect::<Result<String>>()?;
-        let found = if notices { "agrees on something else" } else { "is not that of the majority" };
+        let why = (0..3).map(|n| cluster.why(n, &[])).collect::<Result<String>>()?;
+        let found = if notices { "this leader's keyspace hash differs" } else { "its keyspace hash at revision" };
         ensure!(why.contains(found), "{why}");
-        ensure!(why.matches("take etcd's alarm back").count() == usize::from(notices), "{why}");
+        ensure!(why.matches("disarm the CORRUPT alarm").count() == usize::from(notices), "{why}");
         let gate = calm()
-            .allow("a member holds something else than a majority, and will be filled again", "its disk lies")
+            .allow("DataDiverged", "its disk lies")
             .allow(NOTICED, "so etcd found")
-            .allow("data set aside", "its place is needed");
+            .allow("quarantined etcd data", "its place is needed");
         cluster.passed(&gate)?;
     }
     Ok(())
@@ -229,6 +234,7 @@ fn an_alarm_does_not_outlive_a_restore() -> Result<()> {
             let _ = cluster.etcdctl(0, &["put", "more", &value]);
             status["advice"].to_string().contains("--etcd-quota-bytes")
         })?;
+        cluster.health(0, "unavailable: QuotaExceeded")?;
         // Even a full etcd takes this, so that there is something to archive.
         cluster.etcdctl(0, &["del", "first"])?;
         let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
@@ -247,8 +253,8 @@ fn an_alarm_does_not_outlive_a_restore() -> Result<()> {
         cluster.etcdctl(0, &["put", "then", "1"])?;
         let gate = calm()
             .allow(TAKEN_BACK, "that is what is shown")
-            .allow("etcd is out of space and takes no writes until its members are defragmented", "so it is")
-            .allow("etcd is full of data: delete some, or raise its quota", "and nothing of that is history");
+            .allow("NoSpaceAlarm", "so it is")
+            .allow("etcd quota is exhausted; delete keys or raise the quota", "and nothing of that is history");
         cluster.passed(&gate)?;
     }
     Ok(())
@@ -268,8 +274,7 @@ fn an_etcd_that_is_locked_says_so() -> Result<()> {
             cluster.etcdctl(0, &[&patient[..], words].concat())?;
         }
         let locked = |status: &serde_json::Value| {
-            let said = |key: &str, text: &str| status[key].to_string().contains(text);
-            said("waits", "etcd has authentication enabled") && said("advice", "auth disable")
+            is_waiting(status, "EtcdAuthEnabled") && status["advice"].to_string().contains("auth disable")
         };
         cluster.until(0, "it to be said", locked)?;
         cluster.etcdctl(0, &[&patient[..], &["--user", "root:secret", "auth", "disable"]].concat())?;
@@ -294,10 +299,15 @@ fn a_lone_survivor_names_the_lost_and_the_way_out() -> Result<()> {
         words.iter().all(|word| text.join("; ").contains(word))
     };
     let (one, two) = (cluster.address(1).to_string(), cluster.address(2).to_string());
-    let words = [one.as_str(), two.as_str(), "1 of 3 members are here", "start 1 more", "`e2d recover` shows"];
+    let words = [one.as_str(), two.as_str(), "1 of 3 members are reachable", "at least 1 of", "`e2d recover` rebuilds"];
     cluster.until(0, "the lost to be named", |status| advised(status, &words))?;
-    ensure!(cluster.run(0, &["status"])?.stdout.windows(6).any(|window| window == b"advice"));
+    let shown = cluster.health(0, "unavailable: QuorumLost")?;
+    ensure!(shown.contains("\nadvice ") && shown.contains("\nNext: e2d recover "), "{shown}");
+    ensure!(shown.lines().all(|line| line.len() <= 120 || line.contains("file://")), "{shown}");
+    // Without --check, any reply from the daemon is a success.
+    ensure!(cluster.status(0)?["health"]["state"] == "unavailable");
     cluster.start(1)?;
-    cluster.until(0, "the cluster to go on", |status| status["serves"] == true && !advised(status, &["lost"]))?;
+    cluster
+        .until(0, "the cluster to go on", |status| status["serves"] == true && !advised(status, &["unreachable"]))?;
     cluster.passed(&calm())
 }

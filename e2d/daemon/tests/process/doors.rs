@@ -1,4 +1,4 @@
-//! What is served to programs: health, readiness and metrics over HTTP, the admin API behind mutual TLS.
+//! The daemon's listeners and their certificates: health and metrics over HTTP, and the admin API over mutual TLS.
 
 use crate::orders::calm;
 use crate::rig::{Cluster, PATIENCE, e2d};
@@ -175,6 +175,7 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
     ensure!(kinds == ["server", "peer", "authority"], "{kinds:?}");
     let refused = release(ours.client("reader", &ours, address).await?).await.err().context("a reader acted")?;
     ensure!(refused.code() == Code::PermissionDenied && refused.message().contains("e2d:operate"), "{refused:?}");
+    ensure!(refused.metadata().get("e2d-reason").is_some_and(|reason| reason == "PermissionDenied"), "{refused:?}");
     let refused = status(ours.client("plain", &ours, address).await?).await.err().context("no role was enough")?;
     ensure!(refused.code() == Code::PermissionDenied, "{refused:?}");
     let stranger = theirs.client("operator", &ours, address).await;
@@ -201,7 +202,7 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
     cluster.signal(0, rustix::process::Signal::HUP)?;
     wait_for(PATIENCE, "the broken file to be told", || -> Result<()> {
         let log = cluster.log(0)?;
-        ensure!(log.contains("a certificate cannot be taken up") && log.contains("operator/server.crt"), "{log}");
+        ensure!(log.contains("CertificateInvalid") && log.contains("operator/server.crt"), "{log}");
         Ok(())
     })?;
     ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the former serves on");
@@ -229,7 +230,7 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
     let secret = key.lines().nth(1).context("no key")?;
     let said = [cluster.log(0)?, format!("{shown:?}"), get(address, "/metrics")?.1];
     ensure!(said.iter().all(|text| !text.contains(secret) && !text.contains("PRIVATE KEY")), "a key was shown");
-    let gate = calm().allow("a certificate cannot be taken up, the former stays in use", "it was broken on purpose");
+    let gate = calm().allow("CertificateInvalid", "it was broken on purpose");
     cluster.passed(&gate)?;
     scratch.passed(&LogGate::new())
 }
@@ -352,9 +353,9 @@ fn a_bad_certificate_is_named_at_the_start() -> Result<()> {
     cluster.start_with(0, &arguments)?;
     let code = cluster.ended(0)?;
     let log = cluster.log(0)?;
-    let said = "--server-key cannot be used\n";
+    let said = "CertificateInvalid: failed to load --server-key\n";
     ensure!(
-        code == Some(78) && log.contains(said) && log.contains("good/server.key does not belong"),
+        code == Some(78) && log.contains(said) && log.contains("good/server.key does not match"),
         "{code:?}: {log}"
     );
     for flag in ["--ca-cert", "--ca-key", "--server-cert", "--peer-cert", "--peer-key", "--gossip-key-file"] {
@@ -368,7 +369,7 @@ fn a_bad_certificate_is_named_at_the_start() -> Result<()> {
         cluster.start_with(0, &arguments)?;
         let code = cluster.ended(0)?;
         let log = cluster.log(0)?;
-        let said = [format!("{flag} cannot be used\n"), format!("{nowhere} does not exist")];
+        let said = [format!("failed to load {flag}\n"), format!("{nowhere} does not exist")];
         ensure!(code == Some(78) && said.iter().all(|part| log.contains(part)), "{code:?}: {said:?} is not in {log}");
     }
     // One that has expired, of an authority that outlives it.

@@ -1,4 +1,4 @@
-//! S15, S19, S21: backups are restored for practice, what that shows is published, and no copy of the database outlives it.
+//! S15, S19, S21: restore drills run, publish their result, and leave no copy of the database behind.
 
 use crate::doors::get;
 use crate::orders::calm;
@@ -10,9 +10,9 @@ use serde_json::Value;
 use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 
 /// What is logged of a backup that held what the cluster held.
-const PASSED: &str = "a backup was restored for practice, and holds what the cluster held";
+const PASSED: &str = "restore drill passed";
 /// And of one that did not.
-const FAILED: &str = "a backup failed when it was restored for practice, and counts no more";
+const FAILED: &str = "restore drill failed; the backup no longer counts as verified";
 
 /// What `status` says of the last drill that found no fault, if it went at least so far.
 fn passed(status: &Value, revision: i64) -> bool {
@@ -83,7 +83,7 @@ fn practises(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
         for line in ["e2d_drill_passed 1.0", "e2d_drill_seconds{step=\"restore\"} ", "e2d_drill_age_seconds "] {
             ensure!(metrics.lines().any(|found| found.starts_with(line)), "{line} is not in\n{metrics}");
         }
-        ensure!(cluster.say(leader, &["status"])?.contains("and was what the cluster held"));
+        ensure!(cluster.say(leader, &["status"])?.contains("drill     passed "));
         cluster.passed(&calm())?;
     }
     Ok(())
@@ -101,11 +101,14 @@ fn a_backup_is_restored_for_practice_by_hand() -> Result<()> {
     let programs = cluster.programs().to_string();
     let words = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &programs];
     let said = cluster.say(0, &words)?;
-    ensure!(said.contains("to revision 2 in ") && said.contains("it is what the cluster held"), "{said}");
+    ensure!(
+        said.contains("reached revision 2 in ") && said.contains("the restored data matches the cluster"),
+        "{said}"
+    );
     let status = cluster.until(0, "the daemon to know", |status| passed(status, 2))?;
     ensure!(cluster.stop(0)?.success());
     let said = cluster.say(0, &words)?;
-    ensure!(said.contains("compared with no cluster: no etcd runs beside it"), "{said}");
+    ensure!(said.contains("not compared with a cluster: no local etcd is running"), "{said}");
     ensure!(!cluster.data_dir(0).join("e2d/drill").exists(), "a copy of the database is left");
     let config = cluster.data_dir(0).with_extension("toml");
     fs_err::write(&config, format!("snapshot-url = \"{store}\"\n"))?;
@@ -143,7 +146,9 @@ fn a_backup_that_differs_from_the_cluster_is_found() -> Result<()> {
         // etcd may have moved it to another page meanwhile.
         let _ = spoil();
         let fault = status["store"]["drill"]["fault"].as_str().unwrap_or_default();
-        fault.contains("something else than the cluster did") && status["advice"].to_string().contains("--drill")
+        fault.contains("differs from the cluster")
+            && status["health"]["reason"] == "BackupUnrestorable"
+            && status["advice"].to_string().contains("--drill")
     })?;
     let archives = before["store"]["archives"].as_i64();
     cluster.until(0, "another backup", |status| status["store"]["archives"].as_i64() > archives)?;

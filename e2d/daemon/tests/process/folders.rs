@@ -1,4 +1,4 @@
-//! Folders that are not ours, or not ours alone.
+//! Data directories that contain foreign files or the backup store.
 
 use crate::orders::calm;
 use crate::rig::Cluster;
@@ -23,11 +23,11 @@ fn a_strangers_folder_is_left_as_it_was() -> Result<()> {
     fs_err::create_dir(&folder)?;
     fs_err::set_permissions(&folder, std::fs::Permissions::from_mode(0o755))?;
     fs_err::write(folder.join("passwd"), "")?;
-    refused(&mut cluster, "it holds passwd, which is not etcd's")?;
+    refused(&mut cluster, "not etcd's: passwd")?;
     fs_err::remove_file(folder.join("passwd"))?;
     if rustix::process::geteuid().is_root() {
         chown(&folder, Some(4242), None)?;
-        refused(&mut cluster, "belongs to user 4242")?;
+        refused(&mut cluster, "owned by uid 4242")?;
         chown(&folder, Some(0), None)?;
     }
     cluster.serve()?;
@@ -39,6 +39,7 @@ fn refused(cluster: &mut Cluster, why: &str) -> Result<()> {
     cluster.start(0)?;
     let (code, log) = (cluster.ended(0)?, cluster.log(0)?);
     ensure!(code == Some(78) && log.contains(why) && log.contains("nothing was changed"), "{code:?}: {log}");
+    ensure!(log.contains("error: DataDirWrongOwner: "), "{log}");
     ensure!(state(&cluster.data_dir(0))? == before, "{why}: the folder was changed");
     Ok(())
 }
@@ -53,7 +54,7 @@ fn backups_beside_the_data_are_no_stranger() -> Result<()> {
         cluster.keep_backups_in(&format!("file://{folder}/{taken}"));
         cluster.start(0)?;
         let (code, log) = (cluster.ended(0)?, cluster.log(0)?);
-        ensure!(code == Some(78) && log.contains("cannot hold backups"), "{taken}: {code:?}: {log}");
+        ensure!(code == Some(78) && log.contains("error: StorePathInvalid: "), "{taken}: {code:?}: {log}");
         ensure!(!folder.exists(), "{taken}: something was made");
     }
     cluster.keep_backups_in(&format!("file://{folder}/backups/"));

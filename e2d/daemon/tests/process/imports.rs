@@ -1,7 +1,7 @@
-//! Clusters that begin with the backups of other programs, and the way back.
+//! Bootstrap from Go e2d and etcdctl snapshots, and export for a rollback to Go e2d.
 
 use crate::orders::calm;
-use crate::rig::{Cluster, PATIENCE};
+use crate::rig::{Cluster, PATIENCE, is_waiting};
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d_testkit::{EtcdVersion, Parts, Process, wait_for};
@@ -52,9 +52,7 @@ fn every_form_is_imported() -> Result<()> {
         fs_err::copy(data(form).join(file), store.join(file))?;
         symlink(file, store.join("etcd.snapshot.LATEST"))?;
         cluster.start(0)?;
-        let status = cluster.until(0, "it to wait", |status| {
-            status["waits"].to_string().contains("before somebody says that theirs is gone")
-        })?;
+        let status = cluster.until(0, "it to wait", |status| is_waiting(status, "ImportRequired"))?;
         ensure!(status["advice"].to_string().contains("`e2d snapshot import`"), "{status:#}");
         let mut words = vec!["snapshot", "import"];
         let key = store.with_file_name("ca.key");
@@ -70,7 +68,7 @@ fn every_form_is_imported() -> Result<()> {
         cluster.serves(0)?;
         holds(&cluster, form)?;
         let refused = cluster.refuses(0, 1, &words)?;
-        ensure!(refused.contains("holds lineage"), "{refused}");
+        ensure!(refused.contains("StoreNotEmpty: ") && refused.contains("with lineage"), "{refused}");
         let lineage: Value = serde_json::from_slice(&fs_err::read(store.join("lineage"))?)?;
         ensure!(lineage["epoch"] == 1 && lineage["claim"]["kind"] == "import", "{lineage:#}");
         let answer: Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "nothing", "-w", "json"])?)?;
@@ -92,7 +90,7 @@ fn a_snapshot_is_imported_and_the_way_back_is_open() -> Result<()> {
     let import: Vec<&str> = import.iter().map(String::as_str).collect();
     cluster.say(0, &import)?;
     let again = cluster.refuses(0, 1, &import)?;
-    ensure!(again.contains("holds archives"), "{again}");
+    ensure!(again.contains("StoreNotEmpty: ") && again.contains("contains e2d snapshots"), "{again}");
     cluster.serve()?;
     holds(&cluster, "old-etcdctl")?;
     cluster.etcdctl(0, &["put", "later", "yes"])?;
@@ -101,7 +99,7 @@ fn a_snapshot_is_imported_and_the_way_back_is_open() -> Result<()> {
     let before = folder.with_file_name("before");
     fs_err::create_dir(&before)?;
     let said = cluster.say(0, &["snapshot", "export", "newest", "--to", &format!("file://{before}/")])?;
-    ensure!(said.contains("where the program before finds it"), "{said}");
+    ensure!(said.contains("in Go e2d's format"), "{said}");
     ensure!(cluster.stop(0)?.success());
     let etcd = Parts::locate()?.etcd(EtcdVersion::V3_4)?;
     let data_dir = before.join("data");

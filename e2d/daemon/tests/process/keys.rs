@@ -1,7 +1,7 @@
-//! The keys of backups: lost, and out of reach.
+//! Lost and unreachable backup encryption keys.
 
 use crate::orders::calm;
-use crate::rig::Cluster;
+use crate::rig::{Cluster, is_waiting};
 use anyhow::{Result, ensure};
 use e2d_core::id::Digest;
 use e2d_testkit::{EtcdVersion, Fate, LogGate, Proxy, S3Server, Scratch};
@@ -25,8 +25,8 @@ fn a_record_under_a_lost_key_begins_anew() -> Result<()> {
         ensure!(cluster.stop(0)?.success());
     }
     let because = "its key is lost";
-    let gate = calm().allow("the record of changes is cut off, another archive is needed", because);
-    cluster.passed(&gate.allow("some archives or their checks cannot be read", because))
+    let gate = calm().allow("DeltaChainBroken", because);
+    cluster.passed(&gate.allow("SnapshotUnreadable", because))
 }
 
 /// S2 S15 S17: backups under a key of KMS. While that is away a disk goes on, and a node without one waits and names the key; it has everything when KMS is back.
@@ -57,12 +57,12 @@ fn kms_is_missed_only_without_a_disk() -> Result<()> {
     cluster.start_with(0, &flags)?;
     cluster.until(0, "it to name the key", |status| {
         let waits = status["waits"].to_string();
-        waits.contains(&key) && waits.contains("cannot be reached")
+        waits.contains(&key) && waits.contains("master key is unavailable") && is_waiting(status, "SnapshotUnreadable")
     })?;
     line.judge(|_| Fate::Pass);
     cluster.serves(0)?;
     ensure!(cluster.etcdctl(0, &["get", "k", "--print-value-only"])?.trim() == "v", "its backup is there");
-    cluster.passed(&calm().allow("some archives or their checks cannot be read", "their key is out of reach"))?;
+    cluster.passed(&calm().allow("SnapshotUnreadable", "their key is out of reach"))?;
     drop(kms);
     scratch.passed(&LogGate::new())
 }

@@ -1,5 +1,4 @@
-//! The program as people and programs meet it while it runs: orders, what it shows, what it refuses. Real
-//! processes on loopback addresses of their own, with real etcd servers.
+//! End-to-end tests of the `e2d` binary with real etcd servers, each node on its own loopback address.
 
 mod changes;
 mod damage;

@@ -1,6 +1,6 @@
-//! `hold`, `release`, `step-down`, `members remove` and the order to take an archive, on running clusters.
+//! Operator commands on running clusters: `hold`, `release`, `step-down`, `defrag`, `members remove` and `env`.
 
-use crate::rig::{Cluster, PATIENCE};
+use crate::rig::{Cluster, PATIENCE, is_waiting};
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, LogGate, wait_for};
 use serde_json::Value;
@@ -26,7 +26,8 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
     for n in 0..3 {
         cluster.until(n, "the hold to arrive", held)?;
     }
-    ensure!(cluster.say(0, &["status"])?.contains("held      for"), "status names the hold");
+    let shown = cluster.health(0, "degraded: HoldActive")?;
+    ensure!(shown.contains("remaining: network maintenance") && shown.ends_with("Next: e2d release\n"), "{shown}");
     // A restart remembers it, also while nobody else could tell.
     ensure!(cluster.stop(0)?.success());
     ensure!(cluster.stop(1)?.success());
@@ -44,14 +45,11 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
     let leader = cluster.leader()?;
     let dead = (leader + 1) % 3;
     cluster.kill(dead)?;
-    let waits = |status: &Value| {
-        let held = |wait: &Value| wait.as_str().is_some_and(|wait| wait.contains("an operator holds it"));
-        status["waits"].as_array().is_some_and(|waits| waits.iter().any(held))
-    };
+    let waits = |status: &Value| is_waiting(status, "HoldActive");
     let leader = cluster.leader()?;
     let status = cluster.until(leader, "the removal to wait for the operator", waits)?;
     ensure!(status["members"].as_array().map(Vec::len) == Some(3), "{status:#}");
-    ensure!(cluster.say(leader, &["plan"])?.contains("an operator holds it"), "the plan says what is held");
+    ensure!(cluster.say(leader, &["plan"])?.contains("HoldActive: "), "the plan says what is held");
     // And backups go on.
     let taken = cluster.status(leader)?["store"]["verified"].as_i64();
     cluster.etcdctl(leader, &["put", "while", "held"])?;
@@ -61,9 +59,9 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
     ensure!(released.contains("released"), "{released}");
     cluster.until(leader, "the removal", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
     ensure!(cluster.status(leader)?["hold"].is_null());
-    ensure!(cluster.say(leader, &["release"])?.contains("nothing was held"));
-    let why = cluster.say(other, &["why"])?;
-    ensure!(why.contains("network maintenance") && why.contains("release automatic acts"), "{why}");
+    ensure!(cluster.say(leader, &["release"])?.contains("no hold is active"));
+    let why = cluster.why(other, &[])?;
+    ensure!(why.contains("network maintenance") && why.contains("release the hold"), "{why}");
     cluster.passed(&calm())
 }
 
@@ -79,25 +77,26 @@ fn a_member_is_removed_on_an_operators_word() -> Result<()> {
     let id = |n: usize| member(&status, &cluster.address(n).to_string()).map(str::to_owned);
     let (gone, lives) = (id(dead)?, id(other)?);
     let refused = cluster.refuses(leader, 1, &["members", "remove", &lives, "--yes"])?;
-    ensure!(refused.contains("is alive"), "{refused}");
+    ensure!(refused.contains("MemberAlive: "), "{refused}");
     let refused = cluster.refuses(leader, 1, &["members", "remove", "77", "--yes"])?;
-    ensure!(refused.contains("no member of this cluster"), "{refused}");
+    ensure!(refused.contains("error: MemberNotFound: "), "{refused}");
     let refused = cluster.refuses(other, 1, &["members", "remove", &gone, "--yes"])?;
     let name = format!("member {}", id(leader)?);
-    ensure!(refused.contains("another member leads") && refused.contains(&name), "{refused}");
+    ensure!(refused.contains("error: NotLeader: ") && refused.contains(&name), "{refused}");
     cluster.kill(dead)?;
     let shown =
         wait_for(PATIENCE, "the removal to be possible", || cluster.say(leader, &["members", "remove", &gone]))?;
-    ensure!(shown.contains("nothing was changed") && shown.contains("says that it is gone"), "{shown}");
+    ensure!(shown.contains("nothing was changed") && shown.contains("requested by local operator"), "{shown}");
     ensure!(cluster.status(leader)?["members"].as_array().map(Vec::len) == Some(3), "only shown");
     // What it rests on is observed anew each time, and on a busy machine an observation may be too old for once.
     let done = wait_for(PATIENCE, "the removal", || cluster.say(leader, &["members", "remove", &gone, "--yes"]))?;
-    ensure!(done.contains("is removed"), "{done}");
+    ensure!(done.contains(&format!("removed member {gone}")), "{done}");
     cluster.until(leader, "two members", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
-    let why = cluster.say(leader, &["why", &gone])?;
-    ensure!(why.contains("says that it is gone") && why.contains("user id"), "{why}");
-    let why = cluster.say(leader, &["why", &lives])?;
-    ensure!(why.contains("refused: member") && why.contains("is alive"), "{why}");
+    cluster.health(leader, "degraded: MembersMissing")?;
+    let why = cluster.why(leader, &[&gone])?;
+    ensure!(why.contains("requested by local operator") && why.contains("(uid "), "{why}");
+    let why = cluster.why(leader, &[&lives])?;
+    ensure!(why.contains("refused: member") && why.contains("MemberAlive: "), "{why}");
     // Of the two that are left none may go: one could not commit.
     cluster.kill(other)?;
     let refused = cluster.refuses(leader, 1, &["members", "remove", &lives, "--yes"])?;
@@ -113,14 +112,14 @@ fn leadership_is_handed_over_on_order() -> Result<()> {
     let leader = cluster.leader()?;
     // A server that has only just come up has counted no messages of the others yet: then it is "not now".
     let said = wait_for(PATIENCE, "somebody to take over", || cluster.say(leader, &["step-down"]))?;
-    ensure!(said.contains("leads now"), "{said}");
+    ensure!(said.contains("leadership transferred to"), "{said}");
     cluster.until(leader, "another to lead", |status| status["role"] == "follower")?;
     let next = cluster.leader()?;
     ensure!(next != leader);
     let said = cluster.say(leader, &["step-down"])?;
     ensure!(said.contains("nothing to do"), "{said}");
     ensure!(cluster.leader()? == next);
-    ensure!(cluster.say(leader, &["why"])?.contains("hand leadership over"));
+    ensure!(cluster.why(leader, &[])?.contains("transfer leadership"));
     cluster.passed(&calm())
 }
 
@@ -131,18 +130,19 @@ fn members_are_defragmented_on_order() -> Result<()> {
     cluster.serve()?;
     let leader = cluster.leader()?;
     let refused = cluster.refuses((leader + 1) % 3, 1, &["defrag"])?;
-    ensure!(refused.contains("another member leads"), "{refused}");
-    let said = cluster.say(leader, &["defrag"])?;
-    ensure!(said.lines().count() == 3 && said.matches("its database takes").count() == 3, "{said}");
+    ensure!(refused.contains("error: NotLeader: "), "{refused}");
+    let (said, progress) = cluster.outputs(leader, &["defrag"])?;
+    ensure!((1..=3).all(|n| progress.contains(&format!("({n} of 3)"))), "{progress}");
+    ensure!(said.lines().count() == 3 && said.matches("database size").count() == 3, "{said}");
     cluster.until(leader, "another to lead", |status| status["role"] == "follower")?;
-    let why = cluster.say(leader, &["why"])?;
-    ensure!(why.matches("defragment the database of member").count() == 3, "{why}");
+    let why = cluster.why(leader, &[])?;
+    ensure!(why.matches("defragment member").count() == 3, "{why}");
     let leader = cluster.leader()?;
     let status = cluster.status(leader)?;
     let lives = member(&status, &cluster.address((leader + 1) % 3).to_string())?;
     cluster.kill((leader + 2) % 3)?;
     let refused = cluster.refuses(leader, 1, &["defrag", lives])?;
-    ensure!(refused.contains("is not heard by etcd"), "{refused}");
+    ensure!(refused.contains("error: DefragBlocked: ") && refused.contains("is unreachable"), "{refused}");
     cluster.passed(&calm())
 }
 
@@ -158,18 +158,26 @@ fn env_names_every_member() -> Result<()> {
         Ok(())
     };
     (0..3).try_for_each(|n| named(&cluster, n))?;
+    for n in 0..3 {
+        cluster.health(n, "healthy")?;
+    }
     let dead = (cluster.leader()? + 1) % 3;
     cluster.kill(dead)?;
+    // The leader and the follower both name the failed member.
+    for n in (0..3).filter(|n| *n != dead) {
+        let shown = cluster.health(n, "degraded: MemberUnreachable")?;
+        ensure!(shown.contains(&format!("(http://{}:2380) is unreachable", cluster.address(dead))), "{shown}");
+    }
+    cluster.health(dead, "unavailable: DaemonDown")?;
     (0..3).try_for_each(|n| named(&cluster, n))?;
     // One that starts again and is alone has no list from etcd: what its disk heard last is shown, and said to be that.
     (0..3).try_for_each(|n| cluster.kill(n))?;
     cluster.start(0)?;
-    cluster
-        .until(0, "it to wait for the others", |status| status["waits"].to_string().contains("must have answered"))?;
+    cluster.until(0, "it to wait for the others", |status| is_waiting(status, "QuorumPending"))?;
     named(&cluster, 0)?;
     let members = cluster.say(0, &["members"])?;
     let all = (0..3).all(|n| members.contains(&format!("http://{}:2380", cluster.address(n))));
-    ensure!(all && members.contains("as this disk last heard of them"), "{members}");
+    ensure!(all && members.contains("last known list, from the data directory"), "{members}");
     cluster.passed(&calm())
 }
 
@@ -183,9 +191,9 @@ fn a_single_node_refuses_what_would_end_it() -> Result<()> {
         let status = cluster.status(0)?;
         let own = member(&status, &cluster.address(0).to_string())?;
         let refused = cluster.refuses(0, 1, &["members", "remove", own, "--yes"])?;
-        ensure!(refused.contains("is alive"), "{refused}");
+        ensure!(refused.contains("MemberAlive: "), "{refused}");
         let refused = cluster.refuses(0, 1, &["step-down"])?;
-        ensure!(refused.contains("no other voter"), "{refused}");
+        ensure!(refused.contains("error: NoTransferTarget: "), "{refused}");
         let refused = cluster.refuses(0, 2, &["hold", "--reason", "x", "--for", "5s"])?;
         ensure!(refused.contains("1m"), "{refused}");
         cluster.passed(&calm())?;
@@ -196,7 +204,7 @@ fn a_single_node_refuses_what_would_end_it() -> Result<()> {
 /// What may be logged when nodes die on purpose.
 pub(crate) fn calm() -> LogGate {
     LogGate::new()
-        .allow("no restore is possible on this node", "etcd 3.4 comes without etcdutl")
-        .allow("an act failed", "nodes are killed, and what they were asked may fail once")
-        .allow("leadership not handed over", "the one to take over was killed")
+        .allow("this node cannot restore backups", "etcd 3.4 comes without etcdutl")
+        .allow("action failed", "nodes are killed, and what they were asked may fail once")
+        .allow("LeadershipTransferFailed", "the one to take over was killed")
 }

@@ -1,4 +1,4 @@
-//! Programs that are slow, or that are replaced while e2d runs.
+//! etcd binaries that are missing, slow, failing or upgraded while e2d runs.
 
 use crate::orders::calm;
 use crate::rig::{Cluster, PATIENCE};
@@ -12,7 +12,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixDatagram;
 
 /// What is logged of an adopted etcd that would be another now.
-const FORMER: &str = "the adopted etcd runs on with a former setting";
+const FORMER: &str = "EtcdConfigDrift";
 
 /// Writes a program.
 fn program(path: &Utf8Path, script: &str) -> Result<()> {
@@ -25,7 +25,7 @@ fn doomed(path: &Utf8Path) -> Result<()> {
     program(path, "#!/bin/sh\nkill -9 $$\n")
 }
 
-/// A server that could not be asked for its version may answer the next time: the service is started again.
+/// A failed version check may be transient, so the exit code makes systemd restart the service.
 #[test]
 fn what_may_pass_ends_with_try_again() -> Result<()> {
     let mut cluster = Cluster::new("busy", EtcdVersion::V3_6, 1)?;
@@ -33,7 +33,7 @@ fn what_may_pass_ends_with_try_again() -> Result<()> {
     doomed(&programs.join("etcd"))?;
     cluster.start(0)?;
     let (code, log) = (cluster.ended(0)?, cluster.log(0)?);
-    ensure!(code == Some(75) && log.contains("could not be asked for its version"), "{code:?}: {log}");
+    ensure!(code == Some(75) && log.contains("EtcdBinaryUnusable: cannot check the version"), "{code:?}: {log}");
     ensure!(!cluster.data_dir(0).exists());
     cluster.passed(&calm())
 }
@@ -46,7 +46,10 @@ fn an_argument_that_etcd_does_not_take_is_named_at_the_start() -> Result<()> {
         for (argument, said) in [("max-txn-opps=5", "max-txn-opps"), ("max-txn-ops=five", "\"five\"")] {
             cluster.start_with(0, &["--etcd-arg", argument])?;
             let (code, log) = (cluster.ended(0)?, cluster.log(0)?);
-            ensure!(code == Some(78) && log.contains(said) && log.contains("etcd-arg"), "{code:?}: {log}");
+            ensure!(
+                code == Some(78) && log.contains(said) && log.contains("EtcdArgRejected") && log.contains("etcd-arg"),
+                "{code:?}: {log}"
+            );
             ensure!(!cluster.data_dir(0).exists());
         }
         cluster.start_with(0, &["--etcd-arg", "max-txn-ops=5", "--etcd-compaction", "1000"])?;
@@ -65,7 +68,7 @@ fn a_tool_that_was_busy_restores_later() -> Result<()> {
     doomed(&programs.join("etcdutl"))?;
     cluster.start_with(0, &["--snapshot-interval", "1s"])?;
     cluster.serves(0)?;
-    let unknown = "whether a restore is possible is not known yet";
+    let unknown = "failed to check the restore tools; will retry when needed";
     ensure!(cluster.log(0)?.contains(unknown));
     cluster.until(0, "a backup", |status| status["store"]["verified"].as_i64() >= Some(1))?;
     let before = cluster.etcd_pid(0);
@@ -92,7 +95,7 @@ fn a_tool_that_is_missing_is_said_before_it_is_needed() -> Result<()> {
     cluster.serves(0)?;
     let status = cluster.until(0, "a backup", |status| status["store"]["verified"].as_i64() >= Some(1))?;
     let advice = status["advice"].to_string();
-    ensure!(advice.contains("no backup can be restored on this node: no etcdutl in"), "{status:#}");
+    ensure!(advice.contains("this node cannot restore backups: etcdutl not found in"), "{status:#}");
     cluster.passed(&calm())
 }
 
@@ -139,11 +142,13 @@ fn a_restore_is_broken_off_by_a_stop() -> Result<()> {
     })?;
     let refused = TcpStream::connect((cluster.address(0), 2379)).err().map(|error| error.kind());
     ensure!(refused == Some(ErrorKind::ConnectionRefused), "a client was let in: {refused:?}");
+    cluster.health(0, "unavailable")?;
+    cluster.until(0, "the store error", |status| status["store"]["reason"] == "StoreUnreachable")?;
     fs_err::rename(&real, programs.join("etcd"))?;
     fs_err::rename(away, store)?;
     cluster.serves(0)?;
     ensure!(cluster.etcdctl(0, &["get", "kept", "--print-value-only"])?.trim() == "1");
-    cluster.passed(&calm().allow("an act failed", "that is what is shown"))
+    cluster.passed(&calm().allow("action failed", "that is what is shown"))
 }
 
 /// An etcd that ends as soon as it is started, so that its end may be heard of before its start: it is tried again, in ever
@@ -165,13 +170,17 @@ fn an_etcd_that_ends_at_once_is_tried_again() -> Result<()> {
     };
     let status = cluster.until(0, "five tries", |status| tries(status).0 >= 5)?;
     ensure!(status["etcd"] == "stopped" && tries(&status).1.contains("code 7"), "{status:#}");
+    ensure!(tries(&status).1.contains("EtcdStartFailed"), "{status:#}");
+    cluster.health(0, "unavailable: EtcdCrashLoop")?;
     fs_err::rename(real, programs.join("etcd"))?;
     cluster.serves(0)?;
     let log = cluster.log(0)?;
-    let ends = ["pid", "cause"].map(|by| log.matches(&format!("\"etcd ended\",\"{by}\"")).count());
+    let ends = ["pid", "cause"].map(|by| log.matches(&format!("\"etcd exited\",\"{by}\"")).count());
     ensure!(ends[0] >= 5 && ends[0] == ends[1], "each end counts once: {ends:?}");
     ensure!(log.contains("EtcdCrashLoop"), "{log}");
-    cluster.passed(&calm().allow("degraded", "etcd is crash-looping"))
+    ensure!(cluster.stop(0)?.success());
+    ensure!(cluster.log(0)?.matches("\"degraded\"").count() == 1, "a graceful stop is not a crash loop");
+    cluster.passed(&calm().allow("EtcdCrashLoop", "etcd is crash-looping"))
 }
 
 /// systemd is told when the node serves, and from then on that e2d still thinks.
@@ -214,7 +223,13 @@ fn an_upgraded_etcd_goes_on() -> Result<()> {
     cluster.crash(0)?;
     cluster.serve()?;
     let log = cluster.log(0)?;
-    ensure!(log.contains(FORMER) && log.contains("it is 3.5.") && log.contains("is installed"), "{log}");
+    ensure!(
+        log.contains(FORMER)
+            && log.contains("3.5.")
+            && log.contains("is running but 3.6.")
+            && log.contains("is installed"),
+        "{log}"
+    );
     for end in ["first", "second"] {
         let before = cluster.etcd_pid(0);
         cluster.kill_etcd(0);
@@ -253,7 +268,7 @@ fn an_adopted_etcd_says_what_it_lacks() -> Result<()> {
     cluster.crash(0)?;
     cluster.start_with(0, &next)?;
     cluster.serves(0)?;
-    let differs = "other flags: --max-txn-ops, --name, --quota-backend-bytes";
+    let differs = "changed flags: --max-txn-ops, --name, --quota-backend-bytes";
     ensure!(cluster.etcd_pid(0) == pid && cluster.log(0)?.contains(differs), "{}", cluster.log(0)?);
     let advised = |status: &serde_json::Value| status["advice"].to_string().contains(differs);
     cluster.until(0, "it to be told", advised)?;

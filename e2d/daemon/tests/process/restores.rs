@@ -1,4 +1,4 @@
-//! What comes back from the store: however slowly, and from however long ago.
+//! Slow restores, and point-in-time restores of a running cluster.
 
 use crate::orders::calm;
 use crate::rig::{Cluster, PATIENCE};
@@ -68,7 +68,7 @@ fn a_cluster_goes_back_to_a_revision_and_forth() -> Result<()> {
     for revision in ["3", "4"] {
         let words = ["restore", "--revision", revision, "--cluster"];
         let shown = cluster.say(0, &words)?;
-        ensure!(shown.contains("what was written after"), "{shown}");
+        ensure!(shown.contains(&format!("all writes after revision {revision}")), "{shown}");
         cluster.say(0, &[&words[..], &["--yes"]].concat())?;
         cluster.serves(0)?;
         let found = cluster.etcdctl(0, &["get", "revision", "--print-value-only"])?;
@@ -76,6 +76,6 @@ fn a_cluster_goes_back_to_a_revision_and_forth() -> Result<()> {
     }
     let refused = cluster.refuses(0, 1, &["restore", "--revision", "999999999999", "--cluster", "--yes"])?;
     ensure!(refused.contains("999999999999"), "{refused}");
-    let gate = calm().allow("data set aside", "what the cluster held is kept on the disk as well");
-    cluster.passed(&gate.allow("the record of changes is cut off", "an epoch ends while its changes are recorded"))
+    let gate = calm().allow("quarantined etcd data", "what the cluster held is kept on the disk as well");
+    cluster.passed(&gate)
 }

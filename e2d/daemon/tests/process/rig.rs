@@ -1,4 +1,4 @@
-//! What the tests stand on: nodes of a cluster on loopback addresses, and the command line.
+//! Test fixture: a cluster of e2d processes on loopback addresses, and helpers that run commands against it.
 
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -159,6 +159,39 @@ impl Cluster {
         })
     }
 
+    /// Waits until `e2d status --check` opens with `health`, then checks its exit code. Returns the output.
+    pub(crate) fn health(&self, n: usize, health: &str) -> Result<String> {
+        let (text, code) = wait_for(PATIENCE, &format!("n{n}: {health}"), || -> Result<(String, Option<i32>)> {
+            let output = self.run(n, &["status", "--check"])?;
+            let text = String::from_utf8(output.stdout)?;
+            ensure!(text.starts_with(&format!("{health}: ")), "{text}");
+            Ok((text, output.status.code()))
+        })?;
+        let expected = match health.split(':').next() {
+            Some("healthy") => 0,
+            Some("degraded") => 1,
+            _ => 75,
+        };
+        ensure!(code == Some(expected), "exit code {code:?}: {text}");
+        let has_next = text.lines().last().is_some_and(|line| line.starts_with("Next: "));
+        ensure!(has_next == (expected != 0), "{text}");
+        Ok(text)
+    }
+
+    /// The output of `e2d why`, unwrapped to one line per entry.
+    pub(crate) fn why(&self, n: usize, arguments: &[&str]) -> Result<String> {
+        let text = self.say(n, &[&["why"], arguments].concat())?;
+        Ok(text.split("\n ").map(str::trim_start).collect::<Vec<_>>().join(" "))
+    }
+
+    /// Runs a command that must succeed, and returns its stdout and stderr.
+    pub(crate) fn outputs(&self, n: usize, words: &[&str]) -> Result<(String, String)> {
+        let output = self.run(n, words)?;
+        let errors = String::from_utf8(output.stderr)?;
+        ensure!(output.status.success(), "{words:?}: {}", errors.trim());
+        Ok((String::from_utf8(output.stdout)?, errors))
+    }
+
     /// What `e2d status` says.
     pub(crate) fn status(&self, n: usize) -> Result<Value> {
         Ok(serde_json::from_str(&self.say(n, &["status", "--output", "json"])?)?)
@@ -178,10 +211,7 @@ impl Cluster {
 
     /// Runs a verb that must be done, and returns what it printed.
     pub(crate) fn say(&self, n: usize, words: &[&str]) -> Result<String> {
-        let output = self.run(n, words)?;
-        let text = String::from_utf8_lossy(&output.stderr);
-        ensure!(output.status.success(), "{words:?}: {}", text.trim());
-        Ok(String::from_utf8(output.stdout)?)
+        Ok(self.outputs(n, words)?.0)
     }
 
     /// Runs a verb that must end with this code, and returns what it complained of.
@@ -288,6 +318,11 @@ impl Drop for Cluster {
             self.kill_etcd(n);
         }
     }
+}
+
+/// Whether a status has a wait with this reason code.
+pub(crate) fn is_waiting(status: &Value, reason: &str) -> bool {
+    status["waiting"].as_array().is_some_and(|waits| waits.iter().any(|wait| wait["reason"] == reason))
 }
 
 /// The program, without the variables of the tests.

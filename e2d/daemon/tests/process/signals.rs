@@ -1,4 +1,4 @@
-//! What e2d does when it is told to go on as another program, and to stop.
+//! Signal handling: re-exec, graceful stop, and a suspended daemon.
 
 use crate::orders::calm;
 use crate::rig::{Cluster, PATIENCE};
@@ -9,7 +9,7 @@ use std::time::Duration;
 
 /// How often a node has executed its program again.
 fn again(cluster: &Cluster) -> Result<usize> {
-    Ok(cluster.log(0)?.matches("executing the program again").count())
+    Ok(cluster.log(0)?.matches("re-executing e2d").count())
 }
 
 /// S4: a reload executes the program that is on the disk now, in the same process; etcd runs on.
@@ -42,7 +42,8 @@ fn a_daemon_that_hangs_is_looked_past() -> Result<()> {
     let (text, errors) = (String::from_utf8_lossy(&shown.stdout), String::from_utf8_lossy(&shown.stderr));
     ensure!(shown.status.code() == Some(75), "{}: {errors}", shown.status);
     ensure!(text.contains("member ") && text.contains("epoch 1 live"), "{text}");
-    ensure!(errors.contains("the daemon hangs"), "{errors}");
+    ensure!(errors.contains("error: DaemonStalled: "), "{errors}");
+    ensure!(text.starts_with("unavailable: DaemonStalled: "), "{text}");
     cluster.signal(0, Signal::CONT)?;
     cluster.serves(0)?;
     cluster.passed(&calm())

@@ -34,6 +34,7 @@ fn who_watches_sees_each_change() -> Result<()> {
     cluster.serve()?;
     let refused = cluster.refuses(0, 2, &["members", "--watch", "remove", "1"])?;
     ensure!(refused.contains("'--watch' cannot be used with 'remove'"), "{refused}");
+    cluster.refuses(0, 2, &["status", "--watch", "--check"])?;
     let data_dir = cluster.data_dir(0);
     let watched = [&["members", "--watch"][..], &["members", "list", "--watch"], &["status", "--watch"]];
     let mut watchers = Vec::new();
@@ -61,12 +62,12 @@ fn who_watches_sees_each_change() -> Result<()> {
     let url = format!("http://{}:2380", cluster.address(0));
     watchers.iter().try_for_each(|(_, file)| says(file, &[&url]))?;
     ensure!(cluster.stop(0)?.success());
-    watchers.iter().try_for_each(|(_, file)| says(file, &[&url, "daemon    does not run", &url]))?;
+    watchers.iter().try_for_each(|(_, file)| says(file, &[&url, "daemon    not running", &url]))?;
     wait_for(PATIENCE, "the watch that nobody reads to end", || -> Result<()> {
         ensure!(leaver.0.try_wait()?.is_some());
         Ok(())
     })?;
     cluster.serve()?;
-    watchers.iter().try_for_each(|(_, file)| says(file, &["daemon    does not run", "voter"]))?;
+    watchers.iter().try_for_each(|(_, file)| says(file, &["daemon    not running", "voter"]))?;
     cluster.passed(&calm())
 }
