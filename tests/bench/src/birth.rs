@@ -68,7 +68,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 fn against(floor: &Series, series: &Series) -> Verdict {
     let added = series.median().zip(floor.median()).map(|(own, floor)| own - floor);
     let mut verdict = Verdict::at_most(&format!("{}: median ≤ baseline + 0.5 s", series.name), added, MAY_ADD, "s");
-    if let (Some(added), Some(own), Some(baseline)) = (added, series.p95(), floor.p95()) {
+    if let (Some(added), Some(own), Some(floor)) = (added, series.p95(), floor.p95()) {
         verdict.measured =
             format!("baseline {} {} s (p95: {} s)", sign(added), figures(added.abs()), figures(own - floor));
     }
