@@ -52,7 +52,7 @@ pub fn parse(text: &str) -> Result<Discovery, Fault> {
         ("ec2-tags", None) => return Err(Fault::new("ec2-tags needs at least one KEY=VALUE")),
         ("ec2-tags", Some(list)) => Discovery::Tags(tags(list)?),
         ("do-tags", _) => {
-            return Err(unsupported("DigitalOcean is not supported", "list the nodes with --bootstrap-addrs"));
+            return Err(unsupported("DigitalOcean discovery was removed", "list the nodes with --bootstrap-addrs"));
         }
         _ => return Err(Fault::new("unknown discovery method")),
     };
