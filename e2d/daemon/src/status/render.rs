@@ -28,7 +28,7 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
     if let Some(hold) = &reply.hold {
         lines.add("hold", &format!("{} remaining: {}", duration(hold.seconds), hold.reason));
     }
-    // Print each problem in full exactly once: in the headline, as a wait, or here.
+    // List the problems that neither the headline nor a wait shows in full.
     let mut printed: BTreeSet<String> = waits(reply).into_iter().collect();
     for Health { reason, message, .. } in health::problems(reply, now) {
         let problem = format!("{reason}: {message}");
