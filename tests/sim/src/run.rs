@@ -30,6 +30,8 @@ pub struct Outcome {
     pub restores: u64,
     /// Members removed.
     pub evictions: u64,
+    /// Data directories in quarantine at the end.
+    pub quarantined: usize,
     /// A digest of all that happened, to see that one seed is one story.
     pub digest: u64,
     /// The story, if it was wanted.
@@ -96,6 +98,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
         acks: ledger.acks,
         restores: ledger.restores,
         evictions: ledger.evictions,
+        quarantined: sim.hosts.iter().map(|host| host.volume.quarantine.len()).sum(),
         digest: sim.digest,
         trace: sim.trace.unwrap_or_default(),
     }

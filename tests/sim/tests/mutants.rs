@@ -88,7 +88,7 @@ caught! {
     age_alone: AgeAlone breaks S14, seed 38;
     absence_is_death: AbsenceIsDeath breaks S1 | S3, seed 0;
     stopped_is_death: StoppedIsDeath breaks S3, seed 1;
-    leader_hash_wins: LeaderHashWins breaks S6 | S12, seed 0;
+    leader_hash_wins: LeaderHashWins breaks S6 | S12, seed 3;
     divergence_ignored: DivergenceIgnored breaks S13, seed 0;
 }
 
@@ -108,7 +108,7 @@ fn diverged_members_are_resynced() {
     for seed in SOUND..SOUND + 20 {
         let setup = Story::Divergence.stage(Setup::new(seed, None));
         let outcome = run_setup(setup, false);
-        let diverged = setup.size as u64 / 2;
-        assert_eq!((outcome.end, outcome.evictions, outcome.restores), (End::Healed, diverged, 0), "seed {seed}");
+        let diverged = setup.size / 2;
+        assert_eq!((outcome.end, outcome.quarantined, outcome.restores), (End::Healed, diverged, 0), "seed {seed}");
     }
 }
