@@ -287,7 +287,7 @@ fn a_newer_epoch_fences_an_older_disk() {
     world.recall.lineage = Some(next(LineageState::Live));
     worlds::see_store(&mut world, Some(&next(LineageState::Live)), vec![]);
     let Some(Action::Remember(state)) = plan::plan(&world).node else { panic!("it is given up") };
-    assert_eq!(state.because.as_deref(), Some("its data is of epoch 1, and epoch 2 is live"));
+    assert_eq!(state.because.as_deref(), Some("local data is from epoch 1, but epoch 2 is live"));
     world.remembered(*state);
     let Some(Action::Quarantine(evidence)) = plan::plan(&world).node else { panic!("it is set aside") };
     assert!(evidence.because().contains("epoch 2 is live"), "{evidence}");
