@@ -143,13 +143,16 @@ pub fn plan(world: &World) -> Plan {
     let mut lines = Vec::new();
     let node = track(world, NODE, &mut lines);
     // Only a member with no local work pending acts on the cluster.
-    let settled = lines.is_empty() && world.state.phase == Phase::Member;
-    let acts = settled && world.runs() == Some(Gate::Open);
+    let is_open_member = world.state.phase == Phase::Member && world.runs() == Some(Gate::Open);
+    let acts = is_open_member && lines.is_empty();
+    // A busy node saves its peers' progress every few seconds. Restarting the delta writer each time would cost a
+    // LIST request and a new data key.
+    let saves_progress = matches!(lines[..], [Line { decision: "restart", verdict: Verdict::Act(Action::Recall(_)) }]);
     let mut for_all = |decisions| if acts { track(world, decisions, &mut lines) } else { None };
     let members = for_all(MEMBERS);
     let backup = for_all(BACKUP).or_else(|| for_all(PRUNE));
     let drill = for_all(DRILL);
-    let recording = if acts { deltas::recording(world) } else { None };
+    let recording = if acts || (is_open_member && saves_progress) { deltas::recording(world) } else { None };
     let report = Report { lines };
     Plan {
         node,

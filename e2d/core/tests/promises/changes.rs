@@ -47,6 +47,16 @@ fn the_leader_records_from_where_the_record_ends() {
     assert_eq!(plan::plan(&leader(|_| vec![]).0).recording, None, "nothing that it could lead on from");
 }
 
+#[test]
+fn saving_peer_progress_does_not_interrupt_deltas() {
+    let (mut world, _) = leader(|live| vec![archive(live, 60, node(1), true)]);
+    let recording = plan::plan(&world).recording.unwrap();
+    world.recall.heard.clear();
+    let plan = plan::plan(&world);
+    assert!(matches!(plan.node, Some(Action::Recall(_))), "{:?}", plan.node);
+    assert_eq!(plan.recording, Some(recording));
+}
+
 /// T4: when the record cannot go on, what follows would be lost for as long as there is no other archive: it is taken at once, and once.
 #[test]
 fn a_record_that_breaks_off_makes_an_archive_due() {
