@@ -8,7 +8,7 @@ mod render;
 pub(crate) mod walk;
 
 pub use problems::{Problem, problems};
-pub use render::{FORMAT, json, table};
+pub use render::{FORMAT, blocks, json, table};
 
 use crate::certificate::Certificate;
 use crate::chain;

@@ -31,6 +31,23 @@ const FINGERPRINT_DIGITS: usize = 16;
 /// Characters that a terminal would obey are escaped.
 #[must_use]
 pub fn table(inspection: &Inspection, now: Timestamp) -> String {
+    lay_out(&rows(inspection, now))
+}
+
+/// Renders the fields of [`table`] as one block per certificate or key, which fits a terminal.
+#[must_use]
+pub fn blocks(inspection: &Inspection, now: Timestamp) -> String {
+    let mut lines = Vec::new();
+    for row in &rows(inspection, now)[1..] {
+        lines.push(row[0].clone());
+        let fields = HEAD.iter().zip(row).skip(1).filter(|(_, value)| *value != "-");
+        lines.extend(fields.map(|(name, value)| format!("  {name:10}  {value}")));
+        lines.push(String::new());
+    }
+    lines.join("\n")
+}
+
+fn rows(inspection: &Inspection, now: Timestamp) -> Vec<[String; 13]> {
     let mut rows = vec![HEAD.map(String::from)];
     for file in &inspection.files {
         match &file.content {
@@ -53,7 +70,7 @@ pub fn table(inspection: &Inspection, now: Timestamp) -> String {
             Content::Unknown { why } => rows.push(row(file, "unknown", why)),
         }
     }
-    lay_out(&rows)
+    rows
 }
 
 /// All fields, pretty-printed, with the format's number.

@@ -44,6 +44,10 @@ fn a_good_tree_is_shown_as_such() {
     }
     assert!(inspection.files.iter().all(|file| file.exposure.is_none()));
 
+    let blocks = inspect::blocks(&inspection, now()).replace(&format!("{}/", bench.folder), "");
+    let key = "\n\nca.key\n  KIND        private key\n  MODE        0600\n  VERDICT     matches ca.crt\n\n";
+    assert!(blocks.contains(key) && blocks.lines().all(|line| line.len() <= 120), "{blocks}");
+
     let table = inspect::table(&inspection, now()).replace(&format!("{}/", bench.folder), "");
     let lines: Vec<Vec<&str>> =
         table.lines().map(|line| line.split("  ").map(str::trim).filter(|cell| !cell.is_empty()).collect()).collect();

@@ -60,8 +60,9 @@ impl RotateArgs {
             ),
             Step::Drop => (
                 rotate::Step::Drop,
-                "the old CA is no longer trusted",
-                "copy the CA certificate to all nodes and clients",
+                "the old CA is removed from the bundle",
+                "copy the CA bundle to all nodes and clients, then do a rolling restart of etcd, which trusts the old \
+                 CA until it restarts",
             ),
         };
         let changed = rotate::step(&files, step, self.key_type.into(), now).map_err(failure(Code::CaRotationFailed))?;
