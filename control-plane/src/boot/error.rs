@@ -31,6 +31,9 @@ pub enum Cause {
     /// A certificate's path holds a file that must not be overwritten.
     #[error("cannot replace a certificate ({0}); delete the file if it is no longer needed")]
     NotIssued(Verdict),
+    /// A certificate is needed, but its CA is expired or not yet valid.
+    #[error("certificate {0}; check the clock, or rotate the CA")]
+    CaNotValid(Verdict),
     /// A component did not become ready.
     #[error(transparent)]
     Unit(#[from] UnitError),
@@ -57,7 +60,7 @@ impl Cause {
     #[must_use]
     pub fn code(&self) -> Code {
         match self {
-            Self::Authority(_) => Code::InvalidClusterCa,
+            Self::Authority(_) | Self::CaNotValid(_) => Code::InvalidClusterCa,
             Self::Issue(_) => Code::CertificateNotIssued,
             Self::NotIssued(_) => Code::CertificatePathConflict,
             Self::Unit(error) => error.code(),

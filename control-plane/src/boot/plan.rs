@@ -120,10 +120,13 @@ pub(super) fn certificate(
     Ok(plan.actions.into_iter().map(|action| Change::IssueCertificate(Box::new(wanted.clone()), action)).collect())
 }
 
-/// Fails if the PKI planner skipped a certificate because its files must not be overwritten.
+/// Fails if the PKI planner skipped a certificate because its files must not be overwritten or its CA is invalid.
 pub(super) fn check_replaceable(plan: &issue::Plan) -> Result<(), Cause> {
-    let skipped = plan.report.iter().find(|(_, verdict)| matches!(verdict, Verdict::Unknown(_)));
-    skipped.map_or(Ok(()), |(_, verdict)| Err(Cause::NotIssued(verdict.clone())))
+    plan.report.iter().try_for_each(|(_, verdict)| match verdict {
+        Verdict::Unknown(_) => Err(Cause::NotIssued(verdict.clone())),
+        Verdict::AuthorityInvalid(_) => Err(Cause::CaNotValid(verdict.clone())),
+        _ => Ok(()),
+    })
 }
 
 /// Corrects a key's owner. On a disk prepared with `--root`, all keys belong to the user who wrote them.

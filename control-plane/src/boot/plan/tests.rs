@@ -115,6 +115,11 @@ fn a_missing_certificate_is_issued_and_an_unreadable_one_is_kept() {
     let changes = plan(Found::Missing { file: "a.crt".into() }).unwrap();
     assert!(matches!(changes[..], [Change::IssueCertificate(_, issue::Action::Issue { .. })]), "{changes:?}");
     assert_eq!(plan(Found::Hidden { why: "denied".into() }).unwrap_err().code(), Code::CertificatePathConflict);
+    let missing = [("a".to_owned(), Found::Missing { file: "a.crt".into() })].into();
+    for now in ["2020-01-01T00:00:00Z", "2200-01-01T00:00:00Z"] {
+        let error = certificate(&wanted, &missing, ca.certificate(), now.parse().unwrap()).unwrap_err();
+        assert_eq!(error.code(), Code::InvalidClusterCa);
+    }
 }
 
 #[test]
