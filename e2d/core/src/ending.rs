@@ -42,7 +42,7 @@ impl fmt::Display for Ending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.next {
             Next::Rest => write!(f, "paused by {}", self.by),
-            Next::GoOn => write!(f, "{} requested a resume from the latest surviving data", self.by),
+            Next::GoOn => write!(f, "{} requested a restart from the latest surviving data", self.by),
             Next::Restore(source) => {
                 write!(
                     f,

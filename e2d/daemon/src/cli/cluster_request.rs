@@ -92,7 +92,9 @@ pub(super) async fn follow(socket: &Utf8Path, will: Will, seq: u64, output: Form
             return Err(Failure::advise(Superseded(*epoch), hint).reason(Code::RequestSuperseded));
         }
         let step = status.waiting.first().map(|wait| &wait.reason).or(status.acts.first());
-        let detail = render::waits(&status).first().or(status.acts.first()).map(|line| format!("; {line}"));
+        // Actions start with the name of the planner's decision, which means nothing to the caller.
+        let action = status.acts.first().and_then(|line| line.split_once(": ")).map(|(_, action)| action);
+        let detail = render::waits(&status).first().map(String::as_str).or(action).map(|line| format!("; {line}"));
         let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
         progress.report(&format!("{epoch} {state} {step:?}"), &message);
         tokio::time::sleep(POLL_INTERVAL).await;

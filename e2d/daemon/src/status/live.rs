@@ -78,6 +78,11 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
         health: None,
         alarms: alarms(world),
         members_wanted: u32::try_from(world.policy.size).unwrap_or(u32::MAX),
+        leader: status
+            .filter(|_| world.serves())
+            .and_then(|status| status.leader)
+            .map(|id| id.to_string())
+            .unwrap_or_default(),
         degraded: daemon.degraded,
         instance: world.me.instance.clone().unwrap_or_default(),
         zone: world.me.zone.clone().unwrap_or_default(),

@@ -77,6 +77,7 @@ pub(super) fn table(reply: &StatusReply) -> String {
             let role = match (member.learner, member.remembered) {
                 (true, _) => "learner",
                 (false, true) => "member",
+                (false, false) if member.id == reply.leader => "leader",
                 (false, false) => "voter",
             };
             let name = elide(&member.name, name_width);

@@ -68,6 +68,6 @@ fn who_watches_sees_each_change() -> Result<()> {
         Ok(())
     })?;
     cluster.serve()?;
-    watchers.iter().try_for_each(|(_, file)| says(file, &["daemon    not running", "voter"]))?;
+    watchers.iter().try_for_each(|(_, file)| says(file, &["daemon    not running", "leader  up"]))?;
     cluster.passed(&calm())
 }
