@@ -5,7 +5,7 @@ mod message;
 
 use crate::id::{ArchiveId, ClusterId, Epoch, LineageId, MemberId, NodeId, Revision};
 use crate::lineage::LineageState;
-use crate::observe::{ClosedArchive, Trouble};
+use crate::observe::ClosedArchive;
 use crate::word::Space;
 use std::time::Duration;
 
@@ -33,14 +33,8 @@ pub enum Reason {
     UnexpectedData,
     /// The backup store has not been read yet.
     StoreNotSeen,
-    /// The backup store is malformed.
+    /// The backup store cannot be used. The message is created with `Reason::from(&Trouble)`.
     StoreTrouble(String),
-    /// The backup store does not respond.
-    StoreUnreachable(String),
-    /// The backup store denied access.
-    StoreDenied(String),
-    /// The backup store belongs to a cluster with another gossip key.
-    StoreForeign(String),
     /// The store has backups but no lineage object, so their cluster may still be running.
     BackupsWithoutLineage,
     /// The store has backups from another tool, and no import was requested.
@@ -327,15 +321,4 @@ pub enum Reason {
         /// The point that the sound backups reach.
         left: Option<(Epoch, Revision)>,
     },
-}
-
-impl From<&Trouble> for Reason {
-    fn from(trouble: &Trouble) -> Self {
-        match trouble.clone() {
-            Trouble::Unreachable(error) => Self::StoreUnreachable(error),
-            Trouble::Denied(error) => Self::StoreDenied(error),
-            Trouble::Malformed(error) => Self::StoreTrouble(error),
-            Trouble::ForeignOwner(error) => Self::StoreForeign(error),
-        }
-    }
 }

@@ -2,6 +2,27 @@
 
 use super::Reason;
 use crate::code::Code;
+use crate::observe::Trouble;
+
+/// The message prefix of each store failure. [`Reason::StoreTrouble`] is public API and holds only text, so its code
+/// is read back from the prefix.
+const STORE_FAILURES: [(Code, &str); 4] = [
+    (Code::StoreUnreachable, "the backup store is unreachable: "),
+    (Code::StoreAccessDenied, "access to the backup store was denied: "),
+    (Code::StoreInvalid, "the backup store is unusable: "),
+    (Code::StoreOwnerMismatch, "the backup store belongs to another cluster: "),
+];
+
+impl From<&Trouble> for Reason {
+    fn from(trouble: &Trouble) -> Self {
+        let prefix = STORE_FAILURES.iter().find(|(code, _)| *code == trouble.code()).map_or("", |(_, prefix)| prefix);
+        Self::StoreTrouble(format!("{prefix}{trouble}"))
+    }
+}
+
+fn store_code(message: &str) -> Code {
+    STORE_FAILURES.iter().find(|(_, prefix)| message.starts_with(prefix)).map_or(Code::StoreInvalid, |(code, _)| *code)
+}
 
 impl Reason {
     /// Returns the stable reason code.
@@ -18,10 +39,7 @@ impl Reason {
             Self::Cloned(_) => Code::DiskCloned,
             Self::Elsewhere(_) => Code::DiskMoved,
             Self::StoreNotSeen => Code::StorePending,
-            Self::StoreUnreachable(_) => Code::StoreUnreachable,
-            Self::StoreDenied(_) => Code::StoreAccessDenied,
-            Self::StoreTrouble(_) => Code::StoreInvalid,
-            Self::StoreForeign(_) => Code::StoreOwnerMismatch,
+            Self::StoreTrouble(message) => store_code(message),
             Self::StoreNotShared { .. } | Self::StoreNotSharedBy { .. } => Code::StoreNotShared,
             Self::StoreLags { .. } | Self::ClaimNotInStore => Code::StoreStale,
             Self::OtherLineageStored { .. } => Code::LineageMismatch,

@@ -31,10 +31,7 @@ impl fmt::Display for Reason {
                  the `e2d` subdirectory to adopt it",
             ),
             Self::StoreNotSeen => f.write_str("the backup store has not been read yet"),
-            Self::StoreTrouble(error) => write!(f, "the backup store is unusable: {error}"),
-            Self::StoreUnreachable(error) => write!(f, "the backup store is unreachable: {error}"),
-            Self::StoreDenied(error) => write!(f, "access to the backup store was denied: {error}"),
-            Self::StoreForeign(error) => write!(f, "the backup store belongs to another cluster: {error}"),
+            Self::StoreTrouble(message) => f.write_str(message),
             Self::BackupsWithoutLineage => {
                 f.write_str("the backup store has backups but no lineage object; a new cluster needs an empty store")
             }

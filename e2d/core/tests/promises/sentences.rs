@@ -70,9 +70,6 @@ fn number(reason: &Reason) -> usize {
         Reason::UnexpectedData => 3,
         Reason::StoreNotSeen => 4,
         Reason::StoreTrouble(_) => 5,
-        Reason::StoreUnreachable(_) => 74,
-        Reason::StoreDenied(_) => 75,
-        Reason::StoreForeign(_) => 76,
         Reason::BackupsWithoutLineage => 6,
         Reason::NodesMissing { .. } => 7,
         Reason::WordsMissing(_) => 8,
@@ -143,7 +140,7 @@ fn number(reason: &Reason) -> usize {
         Reason::NoRoomToRestore { .. } => 69,
     }
 }
-const REASONS: usize = 80;
+const REASONS: usize = 77;
 
 /// Each reason, and the values that its sentence must name.
 #[expect(clippy::too_many_lines, reason = "one entry per reason")]
@@ -162,10 +159,7 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
             text(&[&ClusterId(0xd15c), &ClusterId(0x6e0f)]),
         ),
         (Reason::StoreNotSeen, vec![]),
-        (Reason::StoreTrouble(said()), vec![said()]),
-        (Reason::StoreUnreachable(said()), vec![said()]),
-        (Reason::StoreDenied(said()), vec![said()]),
-        (Reason::StoreForeign(said()), vec![said()]),
+        (Reason::from(&e2d_core::observe::Trouble::Malformed(said())), vec![said()]),
         (Reason::BackupsWithoutLineage, vec![]),
         (Reason::OldBackups, vec![]),
         (Reason::NodesMissing { present: 2, needed: 3 }, text(&[&2, &3])),

@@ -29,7 +29,7 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             one("restart an unreachable voter first; e2d makes no membership change that would lose quorum")
         }
         Reason::DataUnseen(_) => one("check the disk and the kernel log (`dmesg`); e2d retries every second"),
-        Reason::StoreUnreachable(_) | Reason::StoreDenied(_) | Reason::StoreForeign(_) | Reason::StoreTrouble(_) => {
+        Reason::StoreTrouble(_) => {
             one("restore access to the backup store; a running cluster keeps serving without it")
         }
         Reason::BackupsWithoutLineage | Reason::NothingToFollow(_) => {
