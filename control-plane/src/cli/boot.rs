@@ -26,8 +26,8 @@ use std::net::IpAddr;
 #[command(
     after_help = "Boot is idempotent: rerun it after an interruption or a configuration change. Restarts of etcd \
     and the control plane components roll through the controllers one at a time.\n\n\
-    Examples:\n  control-plane boot --secrets vault --controllers 10.0.0.1,10.0.0.2,10.0.0.3 --plan\n  \
-    control-plane boot --secrets vault --controllers 10.0.0.1 --file clusters.yaml --machine machine.yaml --root image"
+    Examples:\n  control-plane boot --secrets ./secrets --controllers 10.0.0.1,10.0.0.2,10.0.0.3 --plan\n  \
+    control-plane boot --secrets ./secrets --controllers 10.0.0.1 --file clusters.yaml --machine machine.yaml --root image"
 )]
 pub struct BootArgs {
     /// Path to the cluster file

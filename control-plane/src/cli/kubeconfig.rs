@@ -29,8 +29,8 @@ use zeroize::Zeroizing;
     Rerunning the command keeps the certificate until the last quarter of its lifetime, then reissues it with a new key.\n\n\
     With --aws the file contains no credentials and can be shared. Each user needs aws-iam-authenticator and an IAM \
     identity that is mapped in the cluster.\n\n\
-    Examples:\n  control-plane kubeconfig --secrets vault --output admin.yaml\n  \
-    control-plane kubeconfig --secrets vault --aws --role arn:aws:iam::123456789012:role/admins --output shared.yaml"
+    Examples:\n  control-plane kubeconfig --secrets ./secrets --output admin.yaml\n  \
+    control-plane kubeconfig --secrets ./secrets --aws --role arn:aws:iam::123456789012:role/admins --output shared.yaml"
 )]
 pub struct KubeconfigArgs {
     /// Secret store: a directory (such as /etc/kubernetes on a controller), or `ssm:/PATH`

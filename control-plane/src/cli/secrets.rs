@@ -17,7 +17,7 @@ use jiff::Timestamp;
 #[command(
     after_help = "Existing secrets are kept unless you pass --replace. Back them up with `e2d pki backup`: without the \
     CA keys no machine can join, and without pki/encryption.keys the cluster's Secrets cannot be decrypted.\n\n\
-    Examples:\n  control-plane secrets vault --file clusters.yaml\n  control-plane secrets ssm:/secrets/prod --from vault --replace"
+    Examples:\n  control-plane secrets ./secrets --file clusters.yaml\n  control-plane secrets ssm:/secrets/prod --from ./secrets --replace"
 )]
 pub struct SecretsArgs {
     /// Secret store to write to: a directory, or `ssm:/PATH` for AWS Systems Manager Parameter Store

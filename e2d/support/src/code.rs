@@ -7,6 +7,8 @@ use std::fmt;
 pub enum Code {
     /// A restore or drill skipped a corrupt, missing or undecryptable delta and is trying another chain.
     DeltaSkipped,
+    /// The local etcd data was moved to quarantine.
+    DataQuarantined,
     /// An incomplete upload could not be removed from the backup store.
     PartialUploadLeft,
     /// The etcd process state file, `<data-dir>/e2d/child`, could not be parsed, updated or removed.

@@ -27,8 +27,8 @@ impl fmt::Display for Reason {
                  away to join that cluster, or configure a different backup store and peers"
             ),
             Self::UnexpectedData => f.write_str(
-                "the data directory holds etcd data that this node has no record of; move the data away, or remove \
-                 the `e2d` subdirectory to adopt it",
+                "the data directory holds etcd data that this node has no record of; move `member` out of the \
+                 data directory, or move `e2d` out to adopt the data",
             ),
             Self::StoreNotSeen => f.write_str("the backup store has not been read yet"),
             Self::StoreTrouble(message) => f.write_str(message),
@@ -146,7 +146,7 @@ impl fmt::Display for Reason {
                 "local data is older than node {witness} last saw, and there is no quorum to resync from; operator \
                  action required"
             ),
-            Self::Cloned(addr) => write!(f, "the machine at {addr} is running a copy of this disk"),
+            Self::Cloned(addr) => write!(f, "this machine and the one at {addr} have copies of the same disk"),
             Self::Elsewhere(home) => write!(
                 f,
                 "this disk belongs to the member at {home} and may be a copy, and there is no quorum to resync \
@@ -155,7 +155,8 @@ impl fmt::Display for Reason {
             Self::ArchiveIsAhead { archive, further, index } => write!(
                 f,
                 "local data (raft index {index}) is older than snapshot {archive} (raft index {further}), and there \
-                 is no quorum to resync from; to restore from backups, move the data directory away on every node"
+                 is no quorum to resync from; to restore from backups, move the data directory away on every node, \
+                 after moving any backup store out of it"
             ),
             Self::RemovedAndAlone(member) => write!(
                 f,

@@ -93,7 +93,8 @@ pub fn put_aside(
     if member.exists() {
         durable::rename(&member, &path.join("member")).map_err(failed(&member))?;
     }
-    tracing::warn!(from = %data_dir, to = %path, reason, "quarantined etcd data");
+    let reason_code = e2d_support::code::Code::DataQuarantined;
+    tracing::warn!(from = %data_dir, to = %path, reason, %reason_code, "quarantined etcd data");
     Ok(Some(Aside { number, reason: plain(reason), path, wal_path }))
 }
 
