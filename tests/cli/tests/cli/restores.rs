@@ -183,7 +183,7 @@ fn a_cluster_is_restored_by_its_nodes() {
     fs::write(&object, lineage(LineageState::Live).encode("")).unwrap();
     let before = fs::read(&object).unwrap();
     let ended = cluster();
-    assert!(ended.failed(75, "DaemonDown") && ended.stderr.contains("hint: "), "{ended:#?}");
+    assert!(ended.failed(75, "DaemonDown") && ended.stderr.contains("hint: check that e2d is running"), "{ended:#?}");
     assert!(fs::read(&object).unwrap() == before, "the lineage was written");
     fs::write(&object, "{\"format\": 2}").unwrap();
     let ended = cluster();

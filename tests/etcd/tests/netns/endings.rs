@@ -89,7 +89,8 @@ fn a_lost_majority_is_recovered_by_order() -> Result<()> {
     for block in blocks(LOST) {
         said += &cluster.types(1, block, &[])?;
     }
-    let told = ["this node: ", ", term ", ", no data", "restorable to revision ", " recent "];
+    let told = ["this node: ", ", term ", ", no data", "restorable to revision "];
+    ensure!(said.contains("are at the same revision") || said.contains("uses the more recent source"), "{said}");
     ensure!(told.iter().all(|part| said.contains(part)), "{said}");
     cluster.is_whole("after a recovery")?;
     cluster.lost_nothing("that one disk had")?;

@@ -1,4 +1,4 @@
-//! said.contains("made") ==> !said.contains("created")
+//! Boots controllers on machines with a real systemd, using the units and binaries in their image.
 
 use anyhow::{Context, Result, bail, ensure};
 use e2d_pki::cluster::{Trust, secrets};
@@ -52,7 +52,7 @@ pub(crate) fn told_all(test: &str, controllers: u8, at: Timestamp) -> Result<Vec
     let owner = secrets::Owner { cluster: "real", environment: "real", key_type: KeyType::EcdsaP256 };
     tokio::runtime::Builder::new_current_thread().build()?.block_on(secrets::complete(&vault, owner, at))?;
     let said = first.said("control-plane", &["secrets", VAULT, "--file", FILE])?;
-    ensure!(!said.contains("made"), "{said}");
+    ensure!(!said.contains("created"), "{said}");
     share_secrets(&machines)?;
     Ok(machines)
 }
