@@ -66,6 +66,11 @@ fn main() -> io::Result<()> {
         let mutants = Mutant::ALL.map(|(mutant, _)| mutant);
         return writeln!(out, "{USAGE}\n\nScenarios: {:?}\n\nMutants: {mutants:?}", stories::ALL);
     }
+    for (flag, is_known) in [("--story", arguments.story().is_some()), ("--mutant", arguments.mutant().is_some())] {
+        if let Some(name) = arguments.value(flag).filter(|_| !is_known) {
+            return Err(io::Error::other(format!("unknown {flag} {name}; see --help")));
+        }
+    }
     let failed = if let Some(hours) = arguments.number("--soak") {
         run_long(&mut out, hours)?
     } else if let Some(seed) = arguments.number("--seed") {
