@@ -231,8 +231,8 @@ mod tests {
         let error = |name: Name| name.to_rcgen().unwrap_err().to_string();
         let long = "x".repeat(65);
         assert!(error(Name::new(&long)).ends_with("expected 1 to 64 characters and no control characters"));
-        assert!(error(Name::new("")).starts_with("CN=\"\":"));
-        assert!(error(Name::new("a\nb")).starts_with("CN=\"a\\nb\":"));
+        assert!(error(Name::new("")).starts_with("invalid CN=\"\":"));
+        assert!(error(Name::new("a\nb")).starts_with("invalid CN=\"a\\nb\":"));
         let country = Name::new("x").with(Attribute::Country, "usa");
         assert_eq!(error(country), "invalid C=\"usa\": expected a country code of two uppercase letters");
         let twice = Name::new("x").with(Attribute::Organization, "a").with(Attribute::Organization, "b");

@@ -101,7 +101,7 @@ fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
     let cases: Vec<(&str, Vec<Leaf>, Damage, SignedDuration)> = vec![
         ("server.crt is missing", same.clone(), |b, _| std::fs::remove_file(b.path("server.crt")).unwrap(), days(0)),
         ("server.key is missing", same.clone(), |b, _| std::fs::remove_file(b.path("server.key")).unwrap(), days(0)),
-        ("server.key not PEM", same.clone(), |b, _| drop(b.put("server.key", "x")), days(0)),
+        ("server.key: not PEM", same.clone(), |b, _| drop(b.put("server.key", "x")), days(0)),
         (
             "server.crt: invalid PEM",
             same.clone(),
