@@ -29,9 +29,10 @@ fn layer(folder: &str) -> Option<Layer> {
         | "e2d/ec2"
         | "e2d/terminal"
         | "pki"
+        | "addons"
         | "control-plane/aws"
         | "control-plane/netns" => Layer::Sibling,
-        "e2d/daemon" | "control-plane" | "addons" => Layer::Binary,
+        "e2d/daemon" | "control-plane" => Layer::Binary,
         "xtask" => Layer::Xtask,
         _ if folder == "e2d/fuzz" || folder.starts_with("tests/") => Layer::Test,
         _ => return None,

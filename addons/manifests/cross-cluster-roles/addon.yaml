@@ -1,0 +1,2 @@
+description: Service account for deployment tools in other clusters
+default: enabled

@@ -1,0 +1,2 @@
+description: Helm releases from extra_helm_charts
+default: enabled

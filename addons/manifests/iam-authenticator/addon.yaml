@@ -1,0 +1,2 @@
+description: IAM role mappings for aws-iam-authenticator
+default: aws

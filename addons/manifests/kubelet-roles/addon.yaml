@@ -1,0 +1,2 @@
+description: Kubelet client certificate renewal and access to node secrets
+default: enabled

@@ -1,0 +1,2 @@
+description: RBAC for monitoring agents on controllers and workers
+default: enabled

@@ -1,0 +1,2 @@
+description: Default and extra namespaces
+default: enabled

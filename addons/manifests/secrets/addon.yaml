@@ -1,0 +1,2 @@
+description: Secrets from extra_secrets
+default: enabled

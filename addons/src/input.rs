@@ -1,0 +1,103 @@
+//! Everything a render depends on. Types that hold secrets do not implement `Debug`.
+
+use crate::{Chart, Settings};
+use ipnet::IpNet;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+/// The Kubernetes version to render for when there is no API server to ask.
+pub const KUBERNETES_VERSION: &str = "1.36.3";
+
+/// The configuration of one cluster.
+#[derive(Clone, Default)]
+pub struct Input {
+    /// Cluster name.
+    pub cluster: String,
+    /// Kubernetes version, such as `1.36.3`. [`observe`](crate::observe()) uses the API server's instead.
+    pub kubernetes_version: String,
+    /// DNS domain served in addition to `cluster.local`.
+    pub domain: String,
+    /// Address of the DNS Service.
+    pub dns_address: Option<IpAddr>,
+    /// Peered clusters. Entries with the same zone are merged.
+    pub peers: Vec<Peer>,
+    /// Public DNS name of the API server.
+    pub api_host: Option<String>,
+    /// Port of the API server.
+    pub api_port: u16,
+    /// AWS region.
+    pub region: Option<String>,
+    /// Prefix of AWS tags and node taints.
+    pub tag_namespace: String,
+    /// Separator between that prefix and a tag name.
+    pub tag_separator: String,
+    /// Tags for ENIs and volumes, without the prefix.
+    pub tags: BTreeMap<String, String>,
+    /// Namespaces to create.
+    pub namespaces: Vec<String>,
+    /// Secrets to create.
+    pub secrets: Vec<Secret>,
+    /// Helm charts to install.
+    pub charts: Vec<Chart>,
+    /// Webhook for node termination notices. Treated as a secret.
+    pub termination_webhook_url: Option<String>,
+    /// Go template for the webhook's body.
+    pub termination_webhook_template: Option<String>,
+    /// Switches and overrides.
+    pub settings: Settings,
+    /// Identifiers of cloud resources.
+    pub facts: Facts,
+}
+
+/// A DNS zone served by another cluster.
+#[derive(Clone, Debug)]
+pub struct Peer {
+    /// The zone.
+    pub zone: String,
+    /// Its DNS server.
+    pub resolver: IpAddr,
+}
+
+/// An opaque Secret.
+#[derive(Clone, Default)]
+pub struct Secret {
+    /// Name.
+    pub name: String,
+    /// Namespace.
+    pub namespace: String,
+    /// Plain-text values by key.
+    pub data: BTreeMap<String, String>,
+    /// Labels.
+    pub labels: BTreeMap<String, String>,
+    /// Annotations.
+    pub annotations: BTreeMap<String, String>,
+}
+
+/// Identifiers of cloud resources. A fact is required only if an enabled add-on uses it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Facts {
+    /// Name of the cluster that these facts describe. Optional; guards against passing the wrong file.
+    pub cluster: Option<String>,
+    /// AWS account ID.
+    pub account_id: Option<String>,
+    /// Pod subnet ID by availability zone.
+    pub pod_subnets: BTreeMap<String, String>,
+    /// Security group IDs for Pod ENIs.
+    pub pod_security_groups: Vec<String>,
+    /// Networks whose `X-Forwarded-*` headers Traefik trusts. Optional.
+    pub trusted_cidrs: Vec<IpNet>,
+    /// Role that workers assume to authenticate.
+    pub bootstrap_role_arn: Option<String>,
+    /// Role mapped to `system:masters`. Optional.
+    pub admin_role_arn: Option<String>,
+    /// SSO role mapped to `system:masters`. Optional.
+    pub sso_admin_role_arn: Option<String>,
+    /// Roles that add-ons assume through kube2iam, by add-on name.
+    pub addon_role_arns: BTreeMap<String, String>,
+    /// SQS queue that receives termination events.
+    pub termination_queue_url: Option<String>,
+    /// ECR registry of the VPC CNI images. Required in opt-in regions.
+    pub cni_registry: Option<String>,
+}

@@ -1,0 +1,51 @@
+//! Renders Kubernetes add-ons and installs them with server-side apply.
+//!
+//! | step | result | IO |
+//! |---|---|---|
+//! | [`render()`] | the desired objects and Helm releases | none |
+//! | [`observe()`] | live objects, server-side dry runs and the inventory | read-only |
+//! | [`plan()`] | an ordered list of typed changes | none |
+//! | [`apply()`] | carries out a plan; safe to interrupt | writes |
+//! | [`status()`], [`wait`] | readiness | read-only |
+//!
+//! Plans and errors never print Secret data or Helm values.
+
+mod api;
+mod apply;
+mod catalog;
+mod certificate;
+mod chart;
+mod code;
+mod diff;
+mod error;
+mod helm;
+mod input;
+mod inventory;
+mod object;
+mod observe;
+mod patch;
+mod plan;
+mod readiness;
+mod redact;
+mod release;
+mod render;
+mod settings;
+mod syntax;
+mod template;
+mod values;
+
+pub use api::{Api, Connection};
+pub use apply::apply;
+pub use catalog::{Addon, catalog};
+pub use chart::Chart;
+pub use code::Code;
+pub use diff::FieldChange;
+pub use error::Error;
+pub use helm::Helm;
+pub use input::{Facts, Input, KUBERNETES_VERSION, Peer, Secret};
+pub use object::{Id, Object};
+pub use observe::{Conflicts, Observed, observe};
+pub use plan::{Action, Change, Plan, Retention, Scope, plan};
+pub use readiness::{Readiness, status, wait};
+pub use render::{Rendered, render};
+pub use settings::{IamRole, Patch, Settings};

@@ -1,0 +1,109 @@
+//! Reads everything that planning needs. Changes nothing.
+//!
+//! Desired objects go through a strict server-side dry run, so invalid fields and conflicts fail before the first write.
+
+use crate::api::{concurrently, missing_parent};
+use crate::certificate::Certificate;
+use crate::error::Result;
+use crate::inventory::{self, Inventory, PART_OF};
+use crate::object::{ADDON_LABEL, text};
+use crate::release::{self, Release};
+use crate::render::render_with;
+use crate::{Api, Code, Error, Helm, Id, Input, Object, Rendered, Scope, chart, render};
+use jiff::Timestamp;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What to do when another tool owns a field or a release.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Conflicts {
+    /// Report an error.
+    #[default]
+    Fail,
+    /// Take ownership.
+    Force,
+}
+
+/// The desired and the live state of a cluster. Holds Secret data.
+#[cfg_attr(test, derive(Default))]
+pub struct Observed {
+    pub(crate) at: Timestamp,
+    pub(crate) scope: Scope,
+    pub(crate) conflicts: Conflicts,
+    pub(crate) desired: Rendered,
+    pub(crate) inventory: Inventory,
+    /// The desired objects that exist.
+    pub(crate) live: BTreeMap<Id, Value>,
+    /// The desired objects as the server would store them.
+    pub(crate) dry_runs: BTreeMap<Id, Value>,
+    /// Metadata of all objects with the inventory's label.
+    pub(crate) members: Vec<Object>,
+    pub(crate) releases: BTreeMap<Id, Release>,
+    /// Undesired releases that were inspected and hold no user data.
+    pub(crate) stateless_releases: BTreeSet<Id>,
+}
+
+impl Observed {
+    /// The desired state, rendered for the API server's version.
+    #[must_use]
+    pub fn desired(&self) -> &Rendered {
+        &self.desired
+    }
+}
+
+/// Renders `input` and reads the corresponding state of the cluster.
+pub async fn observe(api: &Api, helm: &Helm, input: &Input, scope: Scope, conflicts: Conflicts) -> Result<Observed> {
+    let at = Timestamp::now();
+    // The offline render validates the input and says which objects to read.
+    let mut objects = render(input)?.objects;
+    let (secret, parent) = (Certificate::secret(), Inventory::default().parent());
+    objects.extend([secret.clone(), parent.clone()]);
+    let live = by_id(concurrently(objects.iter().map(|object| api.get(object))).await?);
+    let inventory = Inventory::parse(live.get(&parent.id), &input.cluster)?;
+
+    let stored = live.get(&secret.id).and_then(|stored| Certificate::reuse(stored, at));
+    let certificate = stored.map_or_else(|| Certificate::generate(at), Ok);
+    let certificate =
+        certificate.map_err(|error| Error::new(Code::AddonCertificateFailed, error).at(&secret.addon, &secret.id))?;
+    let input = Input { kubernetes_version: api.version().await?, ..input.clone() };
+    let mut desired = render_with(&input, Some(&certificate))?;
+    for object in &mut desired.objects {
+        object.body["metadata"]["labels"][PART_OF] = inventory::id().into();
+    }
+
+    let dry_runs = if scope.applies() { dry_run(api, &desired.objects, conflicts).await? } else { BTreeMap::new() };
+    let members = members(api, &inventory).await?;
+    let releases = release::list(api).await?;
+    let mut stateless_releases = BTreeSet::new();
+    for (id, release) in &releases {
+        let is_candidate = scope.prunes() && release.is_ours() && desired.charts.iter().all(|chart| chart.id() != *id);
+        if is_candidate && !helm.may_hold_data(id).await.map_err(|error| error.at(chart::ADDON, id))? {
+            stateless_releases.insert(id.clone());
+        }
+    }
+    Ok(Observed { at, scope, conflicts, desired, inventory, live, dry_runs, members, releases, stateless_releases })
+}
+
+fn by_id(bodies: Vec<Option<Value>>) -> BTreeMap<Id, Value> {
+    bodies.into_iter().flatten().map(|body| (Id::of(&body), body)).collect()
+}
+
+async fn dry_run(api: &Api, objects: &[Object], conflicts: Conflicts) -> Result<BTreeMap<Id, Value>> {
+    let requests = objects.iter().map(|object| async move {
+        match api.dry_run(object, conflicts).await? {
+            None if !objects.iter().any(|parent| parent.contains(&object.id)) => Err(missing_parent(object)),
+            result => Ok(result),
+        }
+    });
+    concurrently(requests).await.map(by_id)
+}
+
+async fn members(api: &Api, inventory: &Inventory) -> Result<Vec<Object>> {
+    let selector = format!("{PART_OF}={}", inventory::id());
+    let lists = inventory.kinds.iter().map(|(version, kind)| api.list_metadata(version, kind, &selector));
+    let member = |body: Value| {
+        let addon = text(&body["metadata"]["labels"][ADDON_LABEL]).to_owned();
+        Object::new(&addon, body)
+    };
+    Ok(concurrently(lists).await?.into_iter().flatten().map(member).collect())
+}

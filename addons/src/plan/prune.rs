@@ -1,0 +1,59 @@
+//! Decides what may be deleted: only what we applied and no longer want, and user data only on request.
+
+use super::{Action, Change, Retention, Scope};
+use crate::inventory::{self, PART_OF, owned_fields};
+use crate::object::{ADDON_LABEL, is_system_namespace};
+use crate::{Id, Object, Observed};
+use serde_json::json;
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+pub(super) fn changes(observed: &Observed) -> Vec<Change> {
+    let desired: BTreeSet<Id> = observed.desired.ids().map(|(_, id)| id).collect();
+    let deletes_data = observed.scope == Scope::PruneData;
+    let mut changes = Vec::new();
+    // Releases go first: their uninstall hooks may need the add-ons.
+    for (id, _) in observed.releases.iter().filter(|(id, release)| release.is_ours() && !desired.contains(id)) {
+        let may_delete = deletes_data || observed.stateless_releases.contains(id);
+        let action = if may_delete { Action::Uninstall } else { Action::Keep { reason: Retention::UserData } };
+        changes.push(Change::of_release(id.clone(), action));
+    }
+    let mut stale: Vec<&Object> = observed.members.iter().filter(|member| !desired.contains(&member.id)).collect();
+    stale.sort_by_key(|object| Reverse(object.phase()));
+    for object in stale {
+        let actions = for_member(object, &desired, deletes_data);
+        changes.extend(actions.into_iter().map(|action| Change::of(object, action)));
+    }
+    changes
+}
+
+fn for_member(object: &Object, desired: &BTreeSet<Id>, deletes_data: bool) -> Vec<Action> {
+    let metadata = &object.body["metadata"];
+    let Some(owned) = owned_fields(&object.body).filter(|_| metadata["deletionTimestamp"].is_null()) else {
+        return Vec::new();
+    };
+    let is_namespace = object.id.kind == "Namespace";
+    let reset = |labels| {
+        let metadata = json!({"name": object.id.name, "uid": metadata["uid"], "labels": labels});
+        Action::Reset(Object::new(
+            &object.addon,
+            json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}),
+        ))
+    };
+    if is_namespace && is_system_namespace(&object.id.name) {
+        // Without our labels it leaves the inventory.
+        return vec![reset(json!({}))];
+    }
+    let reason = if desired.iter().any(|id| object.contains(id)) {
+        Retention::InUse
+    } else if object.id.may_hold_data() && !deletes_data {
+        Retention::UserData
+    } else {
+        return vec![Action::Delete(object.clone())];
+    };
+    let mut actions = vec![Action::Keep { reason }];
+    if is_namespace && owned["f:metadata"]["f:annotations"].is_object() {
+        actions.push(reset(json!({ADDON_LABEL: object.addon, PART_OF: inventory::id()})));
+    }
+    actions
+}

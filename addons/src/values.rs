@@ -1,0 +1,163 @@
+//! The values behind manifest placeholders.
+//!
+//! They are computed on demand, so a missing or invalid value fails only the object that uses it.
+
+mod aws;
+mod dns;
+mod iam;
+
+use crate::certificate::Certificate;
+use crate::error::Result;
+use crate::object::is_system_namespace;
+use crate::{Addon, Error, Input, Secret, syntax, template};
+use aws_lc_rs::digest::{SHA256, digest};
+use base64ct::{Base64, Encoding};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+pub(crate) struct Values<'a> {
+    pub(crate) input: &'a Input,
+    pub(crate) addons: &'a [Addon],
+    pub(crate) certificate: Option<&'a Certificate>,
+}
+
+impl Values<'_> {
+    pub(crate) fn get(&self, name: &str) -> Result<Value> {
+        let (input, settings) = (self.input, &self.input.settings);
+        Ok(match name.split_once('.').unwrap_or((name, "")) {
+            ("cluster", "") => syntax::label("name", &input.cluster)?.into(),
+            ("tag_namespace", "") => syntax::domain("tag_namespace", &input.tag_namespace)?.into(),
+            ("tag_prefix", "") => aws::tag_prefix(input)?.into(),
+            ("namespaces", "") => self.namespaces(),
+            ("secrets", "") => input.secrets.iter().map(secret).collect::<Result<_>>()?,
+            ("enabled", addon) => self.is_enabled(addon).into(),
+            ("image", key) => {
+                let image = self.addons.iter().find_map(|addon| addon.images.get(key));
+                template::interpolate(image.ok_or_else(|| template::unknown(name))?, &|name| self.get(name))?
+            }
+            ("facts", key) => aws::fact(input, key)?,
+            ("pod_role", addon) if self.is_enabled("kube2iam") => iam::pod_role(input, addon)?.into(),
+            ("pod_role", _) => Value::Null,
+            ("api", "host") => self.api_host()?.into(),
+            ("api", "port") => input.api_port.to_string().into(),
+            ("autoscaler", "version") => self.autoscaler_version()?.into(),
+            ("aws", "partition") => aws::partition(input)?.into(),
+            ("aws", "region") => aws::region(input)?.into(),
+            ("cni", "registry") => aws::cni_registry(input)?.into(),
+            ("cni", "tags") => aws::eni_tags(input)?.into(),
+            ("cni", "zones") => aws::zones(input)?,
+            ("cross_cluster", "namespaces") => self.workload_namespaces(),
+            ("cross_cluster", "role") => json!(settings.cross_cluster_role),
+            ("datadog", "site") => syntax::domain("addons.datadog_site", &settings.datadog_site)?.into(),
+            ("dns", "address") => dns::address(input)?.into(),
+            ("dns", "peers") => dns::peers(input)?.into(),
+            ("dns", "upstreams") => dns::upstreams(input)?.into(),
+            ("dns", "zones") => dns::zones(input)?.into(),
+            ("ebs", "snapshots") => settings.ebs_snapshots.into(),
+            ("ebs", "tags") => aws::volume_tags(input)?.into(),
+            ("iam", "bindings") => iam::bindings(input),
+            ("iam", "map_roles") => iam::map_roles(input)?.into(),
+            ("iam", "system_roles") => iam::system_roles(self).into(),
+            ("ingress", "trusted_cidrs") => join(&input.facts.trusted_cidrs, ",").into(),
+            ("kubernetes", "version") => join(&self.kubernetes_version()?, ".").into(),
+            ("security", "restricted") => json!({
+                "allowPrivilegeEscalation": false,
+                "readOnlyRootFilesystem": true,
+                "capabilities": {"drop": ["ALL"]},
+                "seccompProfile": {"type": "RuntimeDefault"},
+            }),
+            ("termination", "checksum") => self.webhook().as_ref().map(checksum).into(),
+            ("termination", "webhook") => self.webhook().into(),
+            ("tls", "certificate") => self.certificate.map(|pair| base64(&pair.pem)).into(),
+            ("tls", "key") => self.certificate.map(|pair| base64(&pair.key_pem)).into(),
+            ("tls", "missing") => self.certificate.is_none().then_some(true).into(),
+            _ => return Err(template::unknown(name)),
+        })
+    }
+
+    pub(crate) fn is_enabled(&self, name: &str) -> bool {
+        self.addons.iter().any(|addon| addon.name == name && addon.enabled)
+    }
+
+    fn api_host(&self) -> Result<&str> {
+        match self.input.settings.api_host.as_ref().or(self.input.api_host.as_ref()) {
+            Some(host) if host.parse::<IpAddr>().is_ok() => Ok(host),
+            Some(host) => syntax::domain("addons.api_host", host),
+            None => Err(Error::invalid("the cluster has no public API endpoint; set `addons.api_host`")),
+        }
+    }
+
+    fn kubernetes_version(&self) -> Result<[u32; 3]> {
+        let text = &self.input.kubernetes_version;
+        syntax::version(text)
+            .ok_or_else(|| Error::invalid(format!("{text:?} is not a Kubernetes version such as 1.36.3")))
+    }
+
+    /// The autoscaler embeds the scheduler, so its minor version must match the cluster's.
+    fn autoscaler_version(&self) -> Result<&'static str> {
+        match self.kubernetes_version()? {
+            [1, 34, _] => Ok("1.34.5"),
+            [1, 35, _] => Ok("1.35.2"),
+            [1, 36, _] => Ok("1.36.1"),
+            [major, minor, _] => Err(Error::invalid(format!(
+                "no image is pinned for Kubernetes {major}.{minor}; set `addons.images.cluster-autoscaler`"
+            ))),
+        }
+    }
+
+    fn namespaces(&self) -> Value {
+        let roles = &self.input.settings.pod_iam_roles;
+        let names: BTreeSet<&String> = self.input.namespaces.iter().chain(roles.keys()).collect();
+        let item = |name: &String| {
+            let allowed = roles.get(name).map(|roles| json!(roles).to_string());
+            json!({"name": name, "annotations": allowed.map(|list| json!({"iam.amazonaws.com/allowed-roles": list}))})
+        };
+        // The kube2iam add-on annotates kube-system.
+        names.into_iter().filter(|name| *name != "kube-system").map(item).collect()
+    }
+
+    fn workload_namespaces(&self) -> Value {
+        let names =
+            self.input.namespaces.iter().filter(|name| self.is_enabled("namespaces") && !is_system_namespace(name));
+        json!(names.collect::<BTreeSet<_>>())
+    }
+
+    fn webhook(&self) -> Option<Value> {
+        let url = self.input.termination_webhook_url.as_ref().filter(|url| !url.is_empty())?;
+        let mut data = json!({"WEBHOOK_URL": base64(url)});
+        if let Some(template) = &self.input.termination_webhook_template {
+            data["WEBHOOK_TEMPLATE"] = base64(template).into();
+        }
+        Some(data)
+    }
+}
+
+fn secret(secret: &Secret) -> Result<Value> {
+    let Secret { name, namespace, data, labels, annotations } = secret;
+    for key in data.keys() {
+        let is_valid = !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || "-._".contains(c));
+        syntax::require(is_valid, &format!("{namespace}/{name}"), key, "a valid key (letters, digits, -, . and _)")?;
+    }
+    let data: Value = data.iter().map(|(key, value)| (key, base64(value))).collect();
+    let [data, labels, annotations] =
+        [data, json!(labels), json!(annotations)].map(|map| Some(map).filter(template::is_set));
+    Ok(json!({"name": name, "namespace": namespace, "data": data, "labels": labels, "annotations": annotations}))
+}
+
+pub(crate) fn base64(text: &str) -> String {
+    Base64::encode_string(text.as_bytes())
+}
+
+pub(crate) fn from_base64(value: &Value) -> Option<String> {
+    String::from_utf8(Base64::decode_vec(value.as_str()?).ok()?).ok()
+}
+
+/// A digest that fits into a label value.
+pub(crate) fn checksum(value: &Value) -> String {
+    hex::encode(&digest(&SHA256, value.to_string().as_bytes()).as_ref()[..20])
+}
+
+pub(crate) fn join<'a, T: ToString + 'a>(items: impl IntoIterator<Item = &'a T>, separator: &str) -> String {
+    items.into_iter().map(ToString::to_string).collect::<Vec<_>>().join(separator)
+}

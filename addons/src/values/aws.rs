@@ -1,0 +1,104 @@
+//! Values derived from the AWS region, tags and facts.
+
+use crate::error::Result;
+use crate::{Error, Input, syntax, template};
+use serde_json::{Value, json};
+use std::collections::BTreeMap;
+
+pub(super) fn missing(fact: &str) -> Error {
+    Error::invalid(format!(
+        "fact `{fact}` is not set; pass it with --facts FILE, or set `addons.aws: false` outside AWS"
+    ))
+}
+
+/// Returns a required fact.
+pub(super) fn fact(input: &Input, name: &str) -> Result<Value> {
+    let value = Some(json!(input.facts)[name].take()).filter(template::is_set).ok_or_else(|| missing(name))?;
+    let items = value.as_array().map_or(std::slice::from_ref(&value), Vec::as_slice);
+    for text in items.iter().filter_map(Value::as_str) {
+        let (is_valid, expected) = match name {
+            "account_id" => (syntax::is_account(text), "a 12-digit account ID"),
+            "pod_security_groups" => (is_id(text, "sg-"), "a security group ID"),
+            "termination_queue_url" => (text.starts_with("http") && syntax::is_word(text, ":/._-"), "a queue URL"),
+            _ => continue,
+        };
+        syntax::require(is_valid, name, text, expected)?;
+    }
+    Ok(value)
+}
+
+fn is_id(text: &str, prefix: &str) -> bool {
+    text.strip_prefix(prefix).is_some_and(|rest| syntax::is_word(rest, ""))
+}
+
+pub(super) fn region(input: &Input) -> Result<&str> {
+    syntax::label("region", input.region.as_deref().ok_or_else(|| Error::invalid("`region` is not set"))?)
+}
+
+pub(super) fn partition(input: &Input) -> Result<&'static str> {
+    Ok(match region(input)? {
+        name if name.starts_with("cn-") => "aws-cn",
+        name if name.starts_with("us-gov-") => "aws-us-gov",
+        _ => "aws",
+    })
+}
+
+pub(super) fn zones(input: &Input) -> Result<Value> {
+    let field = "pod_subnets";
+    fact(input, field)?;
+    let region = region(input)?;
+    let zones = input.facts.pod_subnets.iter().map(|(zone, subnet)| {
+        syntax::require(zone.starts_with(region), field, zone, &format!("a zone of {region}"))?;
+        syntax::require(is_id(subnet, "subnet-"), field, subnet, "a subnet ID")?;
+        Ok(json!({"zone": zone, "subnet": subnet}))
+    });
+    zones.collect()
+}
+
+/// Opt-in regions each publish the images from a different account, so they need the fact.
+pub(super) fn cni_registry(input: &Input) -> Result<String> {
+    if let Some(registry) = &input.facts.cni_registry {
+        return syntax::registry("cni_registry", registry).map(Into::into);
+    }
+    let region = region(input)?;
+    let (account, suffix) = match region {
+        "us-east-1" | "us-east-2" | "us-west-1" | "us-west-2" | "ca-central-1" | "sa-east-1" | "eu-central-1"
+        | "eu-north-1" | "eu-west-1" | "eu-west-2" | "eu-west-3" | "ap-south-1" | "ap-northeast-1"
+        | "ap-northeast-2" | "ap-northeast-3" | "ap-southeast-1" | "ap-southeast-2" => ("602401143452", ""),
+        "us-gov-east-1" => ("151742754352", ""),
+        "us-gov-west-1" => ("013241004608", ""),
+        "cn-northwest-1" => ("961992271922", ".cn"),
+        _ => return Err(missing("cni_registry")),
+    };
+    Ok(format!("{account}.dkr.ecr.{region}.amazonaws.com{suffix}"))
+}
+
+pub(super) fn tag_prefix(input: &Input) -> Result<String> {
+    let prefix = format!("{}{}", input.tag_namespace, input.tag_separator);
+    syntax::require(syntax::is_word(&prefix, "+-._:/@"), "tag_separator", &prefix, "a valid tag prefix")?;
+    Ok(prefix)
+}
+
+fn tags(input: &Input, role: &str) -> Result<BTreeMap<String, String>> {
+    let prefix = tag_prefix(input)?;
+    let common = input.tags.iter().map(|(key, value)| (key.as_str(), value.as_str()));
+    let all = common.chain([("service", "k8s"), ("role", role), ("group", input.cluster.as_str())]);
+    // The kubelet expands $(NAME) in arguments and environment variables; $$ is a literal $.
+    let all = all.map(|(key, value)| (format!("{prefix}{key}"), value.replace('$', "$$")));
+    Ok(all.chain([("Name".into(), format!("k8s-{role}-{}", input.cluster))]).collect())
+}
+
+pub(super) fn eni_tags(input: &Input) -> Result<String> {
+    Ok(json!(tags(input, "eni")?).to_string())
+}
+
+/// The driver splits `--extra-tags` at commas and evaluates Go templates in it.
+pub(super) fn volume_tags(input: &Input) -> Result<String> {
+    let mut pairs = Vec::new();
+    for (key, value) in tags(input, "volume")? {
+        let is_valid = !value.contains(',') && !value.contains("{{");
+        syntax::require(is_valid, &format!("tag {key}"), &value, "a valid volume tag (no comma or double brace)")?;
+        pairs.push(format!("{key}={value}"));
+    }
+    Ok(pairs.join(","))
+}

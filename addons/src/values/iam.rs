@@ -1,0 +1,71 @@
+//! IAM role mappings: who may authenticate to the cluster, and which roles Pods may assume.
+
+use super::Values;
+use super::aws::missing;
+use crate::error::Result;
+use crate::{Error, Input, syntax};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+
+/// The `mapRoles` document of `aws-auth`.
+pub(super) fn map_roles(input: &Input) -> Result<String> {
+    let facts = &input.facts;
+    let (mut mappings, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut map = |field: &str, arn: &str, prefix: &str, groups: &[&str]| {
+        let arn = without_path(syntax::role_arn(field, arn)?);
+        if !seen.insert(arn.to_lowercase()) {
+            return Err(Error::invalid(format!("{field}: role {arn} is mapped twice")));
+        }
+        mappings.push(json!({"rolearn": arn, "username": format!("{prefix}{{{{SessionName}}}}"), "groups": groups}));
+        Ok(())
+    };
+    let bootstrap = facts.bootstrap_role_arn.as_ref().ok_or_else(|| missing("bootstrap_role_arn"))?;
+    map("bootstrap_role_arn", bootstrap, "system:node:", &["system:bootstrappers", "system:nodes"])?;
+    if let Some(arn) = &facts.sso_admin_role_arn {
+        map("sso_admin_role_arn", arn, "sso-admin-", &["system:masters"])?;
+    }
+    if let Some(arn) = &facts.admin_role_arn {
+        map("admin_role_arn", arn, "iam-admin-", &["system:masters"])?;
+    }
+    let (field, mut names) = ("addons.iam_roles", BTreeSet::new());
+    for role in &input.settings.iam_roles {
+        let name = syntax::label(field, &role.name)?;
+        // Two roles with one name would share a group, and so each other's permissions.
+        syntax::require(names.insert(name), field, name, "unique")?;
+        map(field, &role.arn, &format!("iam-{name}-"), &[&format!("iam:{name}")])?;
+    }
+    serde_saphyr::to_string(&mappings).map_err(Error::invalid)
+}
+
+/// STS reports an assumed role without its path, so a mapping with a path would never match.
+fn without_path(arn: &str) -> String {
+    match (arn.split_once('/'), arn.rsplit_once('/')) {
+        (Some((prefix, _)), Some((_, name))) => format!("{prefix}/{name}"),
+        _ => arn.into(),
+    }
+}
+
+pub(super) fn bindings(input: &Input) -> Value {
+    let bindings = input.settings.iam_roles.iter().flat_map(|role| {
+        let binding = |kind: &str, namespace: Option<&String>| {
+            json!({"kind": kind, "namespace": namespace, "group": format!("iam:{}", role.name), "role": role.cluster_role})
+        };
+        match &role.namespaces {
+            None => vec![binding("ClusterRoleBinding", None)],
+            Some(names) => names.iter().map(|name| binding("RoleBinding", Some(name))).collect(),
+        }
+    });
+    bindings.collect()
+}
+
+pub(super) fn pod_role<'a>(input: &'a Input, addon: &str) -> Result<&'a str> {
+    let field = format!("addon_role_arns.{addon}");
+    syntax::role_arn(&field, input.facts.addon_role_arns.get(addon).ok_or_else(|| missing(&field))?)
+}
+
+/// The roles that Pods in `kube-system` may assume, as a JSON list.
+pub(super) fn system_roles(values: &Values<'_>) -> String {
+    let addons = values.input.facts.addon_role_arns.iter().filter(|(addon, _)| values.is_enabled(addon));
+    let extra = values.input.settings.pod_iam_roles.get("kube-system").into_iter().flatten();
+    json!(addons.map(|(_, arn)| arn).chain(extra).collect::<BTreeSet<_>>()).to_string()
+}
