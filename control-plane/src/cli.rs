@@ -1,5 +1,6 @@
 //! The `control-plane` command line. Data goes to standard output; progress and errors go to standard error.
 
+mod addons;
 mod boot;
 mod config;
 mod generate;
@@ -34,6 +35,8 @@ pub enum Verb {
     Kubeconfig(kubeconfig::KubeconfigArgs),
     /// Configure this machine as a control plane node and start its components
     Boot(boot::BootArgs),
+    /// Install and manage cluster add-ons such as DNS, the CNI and ingress
+    Addons(addons::AddonsArgs),
     /// Run a development control plane on this machine
     Local(local::LocalArgs),
     /// Print a shell completion script
@@ -59,6 +62,7 @@ impl Cli {
             Verb::Secrets(args) => args.carry_out(),
             Verb::Kubeconfig(args) => args.carry_out(),
             Verb::Boot(args) => args.carry_out(),
+            Verb::Addons(args) => args.carry_out(),
             Verb::Local(args) => args.carry_out(),
             Verb::Completions { shell } => generate::completions(shell),
             Verb::Generate(what) => what.carry_out(),

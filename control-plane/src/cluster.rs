@@ -3,6 +3,7 @@
 //! Field names and defaults match the Pulumi module, whose stack files are also accepted. Doc comments on these types
 //! become the JSON Schema and the reference page; a field that nothing reads must say "Not used yet".
 
+mod addons;
 mod check;
 mod old;
 mod page;
@@ -52,7 +53,7 @@ pub struct ClusterFile {
     /// Separator between `tag_namespace` and the rest of a tag key.
     #[serde(default = "colon")]
     pub tag_separator: String,
-    /// Owning team, for resource tags. Not used yet.
+    /// Owning team, for resource tags.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub team: Option<String>,
     /// SSH users on the controllers. Not used yet.
@@ -136,40 +137,40 @@ pub struct Cluster {
     /// Size in GiB of a controller's root volume, which holds the etcd data. Not used yet.
     #[serde(default = "twenty")]
     pub rootfs_size_gb: u32,
-    /// CNI plugin. Not used yet.
+    /// CNI plugin.
     #[serde(default)]
     pub cni_provider: CniProvider,
-    /// Whether to install the cluster DNS server. Not used yet.
+    /// Whether to install the cluster DNS server.
     #[serde(default = "yes")]
     pub enable_coredns: bool,
-    /// Other clusters to forward DNS queries to. Not used yet.
+    /// Other clusters to forward DNS queries to.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub coredns_domains: Vec<PeerDomain>,
-    /// Whether to install the Sealed Secrets controller. Not used yet.
+    /// Whether to install the Sealed Secrets controller.
     #[serde(default)]
     pub enable_sealed_secrets: bool,
     /// Whether to route Service cluster IPs from outside the cluster. Not used yet.
     #[serde(default)]
     pub enable_clusterip_routes: bool,
-    /// Whether to create the `frontend` and `backend` namespaces. Not used yet.
+    /// Whether to create the `frontend` and `backend` namespaces.
     #[serde(default = "yes")]
     pub install_default_namespaces: bool,
-    /// Whether to install the default services. Not used yet.
+    /// Whether to install the `dashboard` and `kube2iam` add-ons.
     #[serde(default = "yes")]
     pub install_default_services: bool,
-    /// Additional namespaces to create. Not used yet.
+    /// Additional namespaces to create.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extra_namespaces: Vec<String>,
-    /// Additional Helm charts to install. Not used yet.
+    /// Additional Helm charts to install.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extra_helm_charts: Vec<HelmChart>,
-    /// Additional Kubernetes Secrets to create. Not used yet.
+    /// Additional Kubernetes Secrets to create.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extra_secrets: Vec<Secret>,
-    /// Webhook URL for node termination notices. Not used yet.
+    /// Webhook URL for node termination notices.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node_termination_webhook_url: Option<String>,
-    /// Go template for the body of node termination notices. Not used yet.
+    /// Go template for the body of node termination notices.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub node_termination_webhook_template: Option<String>,
     /// Whether the Datadog agent collects the API server audit log. Not used yet.
@@ -178,6 +179,9 @@ pub struct Cluster {
     /// URL of a Docker Hub mirror that containerd tries first.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub docker_registry_cache: Option<String>,
+    /// Add-on switches and overrides.
+    #[serde(default, skip_serializing_if = "::addons::Settings::is_default")]
+    pub addons: ::addons::Settings,
 }
 
 /// A CNI plugin.
@@ -189,26 +193,29 @@ pub enum CniProvider {
     AwsCni,
 }
 
-/// Another cluster to forward DNS queries to. Not used yet.
+/// Another cluster to forward DNS queries to.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PeerDomain {
     /// Environment name of the other cluster.
     pub sysenv: String,
-    /// IP address of the other cluster's DNS server.
+    /// IP address of the other cluster's DNS server. Repeat the entry for more servers.
     #[schemars(with = "String")]
     pub resolver: IpAddr,
+    /// DNS domain of the other cluster. Defaults to `SYSENV.TAG_NAMESPACE`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub domain: Option<String>,
 }
 
-/// A Helm chart to install. Not used yet.
+/// A Helm chart to install.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HelmChart {
-    /// Chart name.
+    /// Chart name, also used as the release name.
     pub chart: String,
     /// Namespace to install the chart in.
     pub namespace: String,
-    /// Chart repository URL.
+    /// Chart repository URL (`https://`, `http://` or `oci://`), without credentials.
     pub repo: String,
     /// Chart version.
     pub version: String,
@@ -219,7 +226,7 @@ pub struct HelmChart {
     pub skip_crd_rendering: bool,
 }
 
-/// A Kubernetes Secret of type `Opaque`. Not used yet.
+/// A Kubernetes Secret of type `Opaque`.
 #[derive(Clone, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Secret {

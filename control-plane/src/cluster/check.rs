@@ -105,6 +105,9 @@ fn of_cluster(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
             whats.push(format!("service_account_issuers lists {issuer} twice"));
         }
     }
+    if !cluster.addons.is_default() {
+        whats.extend(addons::catalog(&cluster.addons).err().map(|error| error.to_string()));
+    }
     let cidr = cluster.service_cidr;
     if cidr.trunc() != cidr {
         whats.push(format!("service_cidr {cidr} has host bits set; did you mean {}?", cidr.trunc()));

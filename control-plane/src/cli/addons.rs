@@ -1,0 +1,111 @@
+//! `control-plane addons`: the arguments of its subcommands.
+
+mod print;
+mod run;
+
+use camino::Utf8PathBuf;
+use clap::{Args, Subcommand};
+use e2d_terminal::output::Format;
+use jiff::SignedDuration;
+use std::time::Duration;
+
+/// Arguments of `addons`.
+#[derive(Debug, Args)]
+pub struct AddonsArgs {
+    #[command(subcommand)]
+    command: Command,
+    /// Path to the cluster file
+    #[arg(long, global = true, value_name = "FILE", default_value = "clusters.yaml", help_heading = "Cluster")]
+    file: Utf8PathBuf,
+    /// Cluster name; required if the file has several
+    #[arg(long, global = true, value_name = "NAME", help_heading = "Cluster")]
+    cluster: Option<String>,
+    /// JSON file with the AWS account, subnets and role ARNs
+    #[arg(long, global = true, value_name = "FILE", help_heading = "Cluster")]
+    facts: Option<Utf8PathBuf>,
+    /// Path to the kubeconfig [default: $KUBECONFIG, then ~/.kube/config]
+    #[arg(long, global = true, value_name = "FILE", help_heading = "Cluster")]
+    kubeconfig: Option<Utf8PathBuf>,
+    /// Kubeconfig context [default: the current context]
+    #[arg(long, global = true, value_name = "NAME", help_heading = "Cluster")]
+    context: Option<String>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// List the add-ons, whether each is enabled, and their images
+    #[command(after_help = "Example:\n  control-plane addons list --cluster tools")]
+    List(Output),
+    /// Print the manifests as YAML without contacting the cluster
+    #[command(after_help = "Example:\n  control-plane addons render --facts facts.json > addons.yaml")]
+    Render {
+        /// Kubernetes version, which selects the kube-proxy and autoscaler images
+        #[arg(long, value_name = "VERSION", default_value = addons::KUBERNETES_VERSION)]
+        kubernetes_version: String,
+        /// Include Secrets that have data
+        #[arg(long)]
+        show_secrets: bool,
+    },
+    /// Show what apply would change, using a server-side dry run
+    #[command(after_help = "Example:\n  control-plane addons plan --facts facts.json --kubeconfig admin.yaml")]
+    Plan {
+        #[command(flatten)]
+        changes: Changes,
+        #[command(flatten)]
+        output: Output,
+    },
+    /// Install or update enabled add-ons, prune disabled ones, and wait for readiness
+    #[command(after_help = "Never prunes namespaces, CRDs or volumes. Safe to interrupt and run again.\n\n\
+        Example:\n  control-plane addons apply --facts facts.json --kubeconfig admin.yaml")]
+    Apply {
+        #[command(flatten)]
+        changes: Changes,
+        /// Do not wait for add-ons to become ready; helm still waits for charts
+        #[arg(long)]
+        no_wait: bool,
+        /// Time to wait for the add-ons, and for each chart
+        #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = timeout)]
+        timeout: Duration,
+    },
+    /// Delete objects and Helm releases that are no longer configured
+    #[command(after_help = "Example:\n  control-plane addons prune --facts facts.json --yes")]
+    Prune {
+        /// Also delete namespaces, CRDs and stateful releases, with everything in them
+        #[arg(long)]
+        delete_data: bool,
+        /// Confirm the deletions; without this, only list them
+        #[arg(long)]
+        yes: bool,
+        /// Path to helm 3.13+ or 4; needed only for extra charts
+        #[arg(long, value_name = "PATH", default_value = "helm")]
+        helm: Utf8PathBuf,
+    },
+    /// Show the readiness of each add-on; exit with 75 unless all are ready
+    #[command(after_help = "Example:\n  control-plane addons status --facts facts.json --output json")]
+    Status(Output),
+}
+
+#[derive(Debug, Args)]
+struct Output {
+    /// Output format
+    #[arg(long = "output", short = 'o', value_enum, default_value_t)]
+    format: Format,
+}
+
+#[derive(Debug, Args)]
+struct Changes {
+    /// Take over fields and Helm releases that another tool owns
+    #[arg(long)]
+    force_conflicts: bool,
+    /// Keep objects and releases that are no longer configured
+    #[arg(long)]
+    no_prune: bool,
+    /// Path to helm 3.13+ or 4; needed only for extra charts
+    #[arg(long, value_name = "PATH", default_value = "helm")]
+    helm: Utf8PathBuf,
+}
+
+fn timeout(text: &str) -> Result<Duration, &'static str> {
+    let duration = text.parse::<SignedDuration>().ok().filter(|duration| (1..=86_400).contains(&duration.as_secs()));
+    duration.map(SignedDuration::unsigned_abs).ok_or("expected a duration from 1s to 24h, such as 90s or 5m")
+}

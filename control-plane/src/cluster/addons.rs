@@ -1,0 +1,64 @@
+//! Maps a cluster file to the input of the `addons` crate.
+
+use super::{Cluster, ClusterFile, HelmChart, PeerDomain, Secret};
+use addons::{Chart, Facts, Input, KUBERNETES_VERSION, Peer, Settings};
+
+const DEFAULT_NAMESPACES: [&str; 2] = ["frontend", "backend"];
+
+impl ClusterFile {
+    /// The add-on configuration of one of the clusters.
+    #[must_use]
+    pub fn addons(&self, cluster: &Cluster, facts: Facts) -> Input {
+        let name = self.name(cluster).unwrap_or_default();
+        let domain = |custom: &Option<String>, name: &str| {
+            custom.clone().unwrap_or_else(|| format!("{name}.{}", self.tag_namespace))
+        };
+        let peer = |peer: &PeerDomain| Peer { zone: domain(&peer.domain, &peer.sysenv), resolver: peer.resolver };
+        let tags =
+            [("sysenv", &self.environment()), ("team", &self.team), ("purpose", &self.purpose), ("phase", &self.phase)];
+        let defaults = DEFAULT_NAMESPACES.into_iter().filter(|_| cluster.install_default_namespaces);
+        Input {
+            domain: domain(&cluster.cluster_domain, &name),
+            cluster: name,
+            kubernetes_version: KUBERNETES_VERSION.into(),
+            dns_address: cluster.dns_address(),
+            peers: cluster.coredns_domains.iter().map(peer).collect(),
+            api_host: self.endpoint(cluster),
+            api_port: cluster.api_port,
+            region: self.region.clone(),
+            tag_namespace: self.tag_namespace.clone(),
+            tag_separator: self.tag_separator.clone(),
+            tags: tags.into_iter().filter_map(|(key, value)| Some((key.into(), value.clone()?))).collect(),
+            namespaces: defaults.map(String::from).chain(cluster.extra_namespaces.clone()).collect(),
+            secrets: cluster.extra_secrets.iter().cloned().map(secret).collect(),
+            charts: cluster.extra_helm_charts.iter().cloned().map(chart).collect(),
+            termination_webhook_url: cluster.node_termination_webhook_url.clone(),
+            termination_webhook_template: cluster.node_termination_webhook_template.clone(),
+            settings: settings(cluster),
+            facts,
+        }
+    }
+}
+
+/// Folds the top-level switches into `addons.enabled`, which takes precedence.
+fn settings(cluster: &Cluster) -> Settings {
+    let mut settings = cluster.addons.clone();
+    for (addon, enabled) in [
+        ("coredns", cluster.enable_coredns),
+        ("dashboard", cluster.install_default_services),
+        ("iam-authenticator", cluster.enable_iam_authenticator && settings.aws),
+        ("kube2iam", cluster.install_default_services && settings.aws),
+        ("sealed-secrets", cluster.enable_sealed_secrets),
+    ] {
+        settings.enabled.entry(addon.into()).or_insert(enabled);
+    }
+    settings
+}
+
+fn secret(Secret { name, namespace, string_data, labels, annotations }: Secret) -> addons::Secret {
+    addons::Secret { name, namespace, data: string_data, labels, annotations }
+}
+
+fn chart(HelmChart { chart, namespace, repo, version, values, skip_crd_rendering }: HelmChart) -> Chart {
+    Chart { name: chart, namespace, repo, version, values: values.into_iter().collect(), skip_crds: skip_crd_rendering }
+}
