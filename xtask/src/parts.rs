@@ -8,6 +8,7 @@ mod conda;
 mod debian;
 mod etcd;
 mod golang;
+mod helm;
 mod kubernetes;
 mod lock;
 mod machine;
@@ -51,6 +52,7 @@ pub(crate) enum Part {
     Kubernetes134,
     Machine,
     AwsIamAuthenticator,
+    Helm,
     Versitygw,
     Moto,
     CargoNextest,
@@ -109,7 +111,8 @@ pub(crate) struct Installed {
 }
 
 /// The parts of the default test tier that are slow to install and do not use apt.
-pub(crate) const COMPILED: [Part; 4] = [Part::CargoNextest, Part::KubernetesPrebuilt, Part::Etcd36, Part::Versitygw];
+pub(crate) const COMPILED: [Part; 5] =
+    [Part::CargoNextest, Part::KubernetesPrebuilt, Part::Etcd36, Part::Versitygw, Part::Helm];
 
 /// Installs what is missing of `parts`.
 ///
@@ -163,6 +166,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::KubernetesPrebuilt => kubernetes::install_prebuilt(workspace),
         Part::Kubernetes135 => kubernetes::install(workspace, "kubernetes-1.35"),
         Part::Kubernetes134 => kubernetes::install(workspace, "kubernetes-1.34"),
+        Part::Helm => helm::install(workspace),
         Part::Machine => machine::install(workspace),
         Part::AwsIamAuthenticator => {
             let package = "sigs.k8s.io/aws-iam-authenticator/cmd/aws-iam-authenticator";
