@@ -19,6 +19,8 @@ pub(super) enum Need {
 /// A substring of a nextest binary ID, and substrings of test names separated by `|`. An empty string matches everything.
 type Tests = (&'static str, &'static str);
 
+const ADDONS: Tests = ("control-plane::addons_cli", "netns::");
+
 const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Namespaces, &[("::netns", ""), ("", "netns::")]),
     (Need::Part(Part::Openssl), &[("e2d-pki::", ""), ("::netns", "")]),
@@ -47,6 +49,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[
             ("e2d-etcd::", "v3_6::|restores::a_|scratch::a_|data_of_a_newer_etcd"),
             ("e2d-pki::", "etcd::"),
+            ADDONS,
             ("e2d-tests-kube::", ""),
             ("e2d-tests-cloud::", ""),
         ],
@@ -69,9 +72,13 @@ const NEEDS: &[(Need, &[Tests])] = &[
         Need::Part(Part::Moto),
         &[("::", "moto"), ("e2d-aws::", ""), ("e2d-ec2::", ""), ("e2d::", "kms"), ("e2d-tests-cloud::", "")],
     ),
-    (Need::Kubernetes, &[("e2d-tests-kube::", "controllers::|renewals::|restores::|machines::|rollouts::|runbooks::")]),
+    (
+        Need::Kubernetes,
+        &[ADDONS, ("e2d-tests-kube::", "controllers::|renewals::|restores::|machines::|rollouts::|runbooks::")],
+    ),
     (Need::Part(Part::AwsIamAuthenticator), &[("e2d-tests-kube::", "machines::|rollouts::|runbooks::")]),
     (Need::Part(Part::Machine), &[("e2d-tests-kube::", "machines::|rollouts::|runbooks::|packages::")]),
+    (Need::Part(Part::Helm), &[ADDONS]),
     (Need::Packages, &[("e2d-tests-kube::", "packages::")]),
 ];
 

@@ -1,0 +1,86 @@
+//! What each account may and may not do, asked with access reviews as `kubectl auth can-i` does.
+
+use super::server::Server;
+use crate::project::Project;
+use e2d_testkit::wait_for;
+use serde_json::json;
+use std::time::Duration;
+
+/// Service account or @group | allowed | denied. A request is `VERB RESOURCE[.GROUP][/SUBRESOURCE] [NAMESPACE [NAME]]`.
+const TABLE: &str = "\
+aws-node | watch eniconfigs.crd.k8s.amazonaws.com | update nodes
+aws-node-termination-handler | create pods/eviction, patch nodes | delete nodes
+cluster-autoscaler | list resourceslices.resource.k8s.io, update nodes | update configmaps kube-system aws-auth
+coredns | watch endpointslices.discovery.k8s.io, list services | update services
+coredns-autoscaler | update deployments.apps/scale kube-system coredns | update deployments.apps/scale kube-system headlamp
+datadog-cluster-agent | list pods, update secrets kube-system webhook-certificate | get secrets kube-system monitoring-secret
+ebs-csi-controller | create persistentvolumes | update leases.coordination.k8s.io kube-system kube-scheduler
+ebs-csi-node | get nodes | patch nodes, delete persistentvolumes
+headlamp | | list pods, list namespaces
+kube-proxy | watch services, watch endpointslices.discovery.k8s.io | list pods
+kube-state-metrics | list deployments.apps | list configmaps
+kube2iam | watch pods, watch namespaces | patch namespaces
+metrics-server | get nodes/metrics, get configmaps kube-system extension-apiserver-authentication | list configmaps
+nfd-gc | delete nodefeatures.nfd.k8s-sigs.io | patch nodes
+nfd-master | patch nodes | delete nodes
+nfd-worker | create nodefeatures.nfd.k8s-sigs.io kube-system | patch nodes
+sealed-secrets-controller | list secrets, create secrets | delete sealedsecrets.bitnami.com
+thunder-controller-monitoring | get secrets kube-system datadog | get secrets kube-system monitoring-secret
+thunder-cross-cluster-admin | list pods, create deployments.apps frontend | create deployments.apps kube-system
+thunder-node-monitoring | get nodes/stats | get secrets kube-system datadog
+traefik | list secrets, watch ingresses.networking.k8s.io, watch middlewares.traefik.io | update secrets
+@system:nodes | get secrets kube-system node-secrets | get secrets kube-system datadog
+@system:nodes | create certificatesigningrequests.certificates.k8s.io/selfnodeclient | update certificatesigningrequests.certificates.k8s.io/approval
+@iam:readers | list pods, list pods.metrics.k8s.io | delete pods frontend
+@iam:web | create deployments.apps frontend | list pods backend";
+
+/// Denied unless a row allows it.
+const PRIVILEGED: [&str; 6] = [
+    "* *.*",
+    "list secrets",
+    "get nodes/proxy",
+    "create pods kube-system",
+    "create serviceaccounts/token kube-system",
+    "create clusterrolebindings.rbac.authorization.k8s.io",
+];
+
+pub(super) fn accounts_have_least_privilege(_: &Project, server: &Server) {
+    for account in server.get("/api/v1/serviceaccounts")["items"].as_array().unwrap() {
+        let name = account["metadata"]["name"].as_str().unwrap();
+        assert!(TABLE.lines().any(|row| row.starts_with(&format!("{name} |"))), "{name} has no row");
+    }
+    for row in TABLE.lines() {
+        let cells: Vec<&str> = row.split('|').map(str::trim).collect();
+        let subject = cells[0];
+        for request in cells[1].split_terminator(", ") {
+            // Role aggregation is asynchronous.
+            wait_for(Duration::from_secs(30), subject, || can(server, subject, request).then_some(()).ok_or(request))
+                .unwrap();
+        }
+        for request in cells[2].split(", ").chain(PRIVILEGED.into_iter().filter(|request| !cells[1].contains(request)))
+        {
+            assert!(!can(server, subject, request), "{subject} can {request}");
+        }
+    }
+}
+
+fn can(server: &Server, subject: &str, request: &str) -> bool {
+    let words: Vec<&str> = request.split(' ').collect();
+    let (resource, subresource) = words[1].split_once('/').unwrap_or((words[1], ""));
+    let (resource, group) = resource.split_once('.').unwrap_or((resource, ""));
+    let (user, membership) = match subject.strip_prefix('@') {
+        Some(name) => ("member".to_owned(), name),
+        None => (format!("system:serviceaccount:kube-system:{subject}"), "system:serviceaccounts"),
+    };
+    let review = json!({"spec": {
+        "user": user,
+        "groups": ["system:authenticated", membership],
+        "resourceAttributes": {
+            "verb": words[0], "group": group, "resource": resource, "subresource": subresource,
+            "namespace": words.get(2), "name": words.get(3),
+        },
+    }});
+    server.request("POST", "/apis/authorization.k8s.io/v1/subjectaccessreviews", &review)["status"]["allowed"]
+        .as_bool()
+        .unwrap()
+}
