@@ -116,7 +116,9 @@ fn certificates_that_expire_are_renewed_without_a_stop() -> Result<()> {
         wait_for(PATIENCE, "the certificates to expire", || -> Result<()> {
             let told = cluster.told(n, &[])?.split("\n            ").map(str::trim_start).collect::<Vec<_>>().join(" ");
             for kind in ["server", "peer"] {
-                let line = told.lines().find(|line| line.contains(&format!("the {kind} certificate expired at")));
+                let line = told
+                    .lines()
+                    .find(|line| line.starts_with(&format!("problem   CertificateExpired: the {kind} certificate")));
                 ensure!(line.is_some_and(|line| line.contains(&format!("pki/n{n}/{kind}.crt"))), "{told}");
             }
             Ok(())
