@@ -5,9 +5,11 @@
 
 mod addons;
 mod check;
+mod common;
 mod old;
 mod page;
 mod read;
+mod yaml;
 
 pub use check::Problem;
 pub(crate) use check::is_domain;
@@ -331,7 +333,7 @@ impl ClusterFile {
             "clusters: [{{name: local, service_cidr: 10.96.0.0/16, api_port: {api_port}, cgroup_driver: cgroupfs, fail_cgroup_v1: false}}]"
         );
         // Known to be right: a test reads it.
-        read::parse(&text).unwrap_or_else(|_| unreachable!())
+        serde_saphyr::from_str(&text).unwrap_or_else(|_| unreachable!())
     }
 
     /// The environment's name: `co-aws-us-west-2-sandbox-dev`. `None`: the file tells too little.

@@ -12,6 +12,7 @@ use crate::host::Host;
 use crate::key::KeyType;
 use crate::leaf::{Leaf, Usage};
 use crate::name::{Attribute, Name};
+use aws_lc_rs::digest::{SHA256, digest};
 use camino::Utf8Path;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -60,13 +61,24 @@ impl Trust {
     /// The subject of a cluster's authority. `environment` is the account and region that the cluster is in.
     #[must_use]
     pub fn name(self, cluster: &str, environment: &str) -> Name {
-        let common_name = match self {
-            Self::Etcd => format!("etcd Cluster {cluster} Root CA 1"),
-            Self::Kubernetes => format!("Kubernetes Cluster {cluster} Root CA 1"),
-            Self::Aggregation => format!("Kubernetes Cluster {cluster} Proxy Root CA 1"),
+        let (prefix, suffix) = match self {
+            Self::Etcd => ("etcd Cluster ", " Root CA 1"),
+            Self::Kubernetes => ("Kubernetes Cluster ", " Root CA 1"),
+            Self::Aggregation => ("Kubernetes Cluster ", " Proxy Root CA 1"),
         };
-        subject(&common_name, "Thunder", environment)
+        let cluster = shorten(cluster, crate::LONGEST_VALUE - prefix.len() - suffix.len());
+        subject(&format!("{prefix}{cluster}{suffix}"), "Thunder", environment)
     }
+}
+
+/// Truncates a name to `limit` characters. A hash suffix keeps similar names distinct.
+fn shorten(name: &str, limit: usize) -> String {
+    if name.chars().count() <= limit {
+        return name.to_owned();
+    }
+    let hash = hex::encode(&digest(&SHA256, name.as_bytes()).as_ref()[..4]);
+    // One character stays free for a two-digit CA generation.
+    format!("{name:.kept$}-{hash}", kept = limit - hash.len() - 2)
 }
 
 fn subject(common_name: &str, organization: &str, environment: &str) -> Name {

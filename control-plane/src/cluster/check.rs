@@ -1,14 +1,11 @@
 //! Semantic validation of a parsed cluster file. Pure.
 
 use super::{Cluster, ClusterFile};
-use e2d_pki::LONGEST_VALUE;
 use std::collections::BTreeSet;
 use std::fmt;
 
 /// The fewest and the most bits of a Services' range that are left for addresses: 64 to a million of them (the API server's bounds).
 const HOST_BITS: std::ops::RangeInclusive<u8> = 6..=20;
-/// The longest part of a certificate's subject beside the cluster's name: see [`e2d_pki::cluster::Trust::name`].
-const AROUND_NAME: usize = "Kubernetes Cluster  Proxy Root CA 1".len();
 
 /// What a DNS label is (RFC 1123), in lower case.
 const LABEL: &str = "1-63 characters of a-z, 0-9 and '-', alphanumeric at both ends";
@@ -83,12 +80,14 @@ fn of_cluster(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
         }
     }
     match file.name(cluster) {
-        None => whats.push("`name` is required unless sysenv, or namespace, region, purpose and phase, are set".into()),
+        None => {
+            let ClusterFile { namespace, region, purpose, phase, .. } = file;
+            let parts = [("namespace", namespace), ("region", region), ("purpose", purpose), ("phase", phase)];
+            let missing: Vec<_> = parts.iter().filter(|(_, value)| value.is_none()).map(|(key, _)| *key).collect();
+            whats.push(format!("`name` is required, because the default name needs `{}`", missing.join("`, `")));
+        }
         Some(name) if !is_label(&name) => {
             whats.push(format!("name {name:?} must be a DNS label ({LABEL})"));
-        }
-        Some(name) if name.len() + AROUND_NAME > LONGEST_VALUE => {
-            whats.push(format!("name has {} characters; the maximum is {}", name.len(), LONGEST_VALUE - AROUND_NAME));
         }
         Some(_) => {}
     }

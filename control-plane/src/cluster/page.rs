@@ -14,11 +14,9 @@ completion. Fields are optional unless marked as required. Fields marked *Not us
 from the Pulumi module load, but have no effect.
 
 A stack file of the Pulumi module (`Pulumi.k8s-controllers.yaml`) is also accepted, and `control-plane config show FILE`
-converts it. First copy these values from `Thunder.common.yaml` to its `config` section, prefixed with `k8s-controllers:`
-
-* `public_base_domain`
-* `tag_namespace`, if set
-* `namespace`, `purpose` and `phase`, unless every cluster has a `name`
+converts it. Unless it sets `k8s-controllers:public_base_domain` itself, it inherits settings from each
+`Thunder.common.yaml` in its directory and up to six parents, stopping at the repository root. For each key the nearest
+file wins; lists are not merged, and Jinja templates are refused.
 ";
 
 /// All fields, each type in a section of its own.

@@ -1,15 +1,11 @@
 //! Reads and validates a cluster file. Parse errors give the line and a spelling suggestion, without quoting the line.
 
 use super::check::{Problem, problems};
-use super::{ClusterFile, old};
+use super::yaml::{explain, load};
+use super::{ClusterFile, common, old};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_terminal::spelling::nearest;
-use serde_json::Value;
-use serde_saphyr::Error;
-use std::io::{self, Read};
-
-/// The largest cluster file that is read, in bytes.
-const LARGEST_BYTES: u64 = 1024 * 1024;
+use serde_json::{Map, Value};
+use std::io;
 
 /// Why a cluster file is of no use.
 #[derive(Debug, thiserror::Error)]
@@ -44,59 +40,33 @@ fn list(problems: &[Problem]) -> String {
     problems.iter().fold(String::new(), |list, problem| format!("{list}\n  {problem}"))
 }
 
-/// Reads a cluster file, of today's form or of that before, and checks what it says.
+/// Reads and validates a cluster file, or a stack file of the Pulumi module.
 pub fn read(path: &Utf8Path) -> Result<ClusterFile, FileError> {
-    let failed = |source| FileError::Read { path: path.into(), source };
-    let mut text = String::new();
-    let file = std::fs::File::open(path).map_err(failed)?;
-    file.take(LARGEST_BYTES + 1).read_to_string(&mut text).map_err(failed)?;
-    if text.len() as u64 > LARGEST_BYTES {
-        return Err(FileError::Form { path: path.into(), why: format!("file is larger than {LARGEST_BYTES} bytes") });
-    }
-    let file = parse(&text).map_err(|why| FileError::Form { path: path.into(), why })?;
+    let text = load(path).map_err(|source| match source.kind() {
+        io::ErrorKind::FileTooLarge => FileError::Form { path: path.into(), why: source.to_string() },
+        _ => FileError::Read { path: path.into(), source },
+    })?;
+    let file = parse(&text, path).map_err(|why| FileError::Form { path: path.into(), why })?;
     let problems = problems(&file);
     if problems.is_empty() { Ok(file) } else { Err(FileError::Problems { path: path.into(), problems }) }
 }
 
-/// Understands the text of a cluster file; does not check what it says.
-pub(super) fn parse(text: &str) -> Result<ClusterFile, String> {
+fn parse(text: &str, path: &Utf8Path) -> Result<ClusterFile, String> {
     let tree: Value = serde_saphyr::from_str(text).map_err(|error| explain(&error, Some(text)))?;
-    match old::convert(tree)? {
-        None => serde_saphyr::from_str(text).map_err(|error| explain(&error, Some(text))),
-        Some(tree) => {
-            // The lines of what it was converted to say nothing to anybody.
-            let text = serde_saphyr::to_string(&tree).map_err(|error| error.to_string())?;
-            let file: ClusterFile = serde_saphyr::from_str(&text).map_err(|error| explain(&error, None))?;
-            // Clients know the API by a name in it, and old tokens the issuer.
-            if file.public_base_domain.is_none() {
-                return Err(
-                    "`k8s-controllers:public_base_domain` is not set; copy it from `Thunder.common.yaml`".into()
-                );
-            }
-            Ok(file)
-        }
-    }
-}
-
-/// What is wrong, where, and what was perhaps meant. Of a line only the key is repeated, since values may be secret.
-fn explain(error: &Error, text: Option<&str>) -> String {
-    let error = error.without_snippet();
-    let place = text.zip(error.location()).map(|(text, at)| {
-        let line = usize::try_from(at.line()).ok().and_then(|line| text.lines().nth(line.checked_sub(1)?));
-        let key = line.and_then(|line| line.split_once(':')).map_or("", |(key, _)| key);
-        format!("line {} ({}): ", at.line(), key.trim_start_matches([' ', '-']))
-    });
-    let place = place.unwrap_or_default();
-    let (kind, word, known) = match error {
-        Error::SerdeUnknownField { field, expected, .. } => ("field", field, expected),
-        Error::SerdeUnknownVariant { variant, expected, .. } => ("value", variant, expected),
-        other => {
-            let what = other.to_string();
-            return format!("{place}{}", what.split_once(" at line ").map_or(what.as_str(), |(what, _)| what));
-        }
+    let Some(Value::Object(stack)) = old::convert(tree)? else {
+        return serde_saphyr::from_str(text).map_err(|error| explain(&error, Some(text)));
     };
-    match nearest(word, known.iter().copied()) {
-        Some(meant) => format!("{place}unknown {kind} `{word}`; did you mean `{meant}`?"),
-        None => format!("{place}unknown {kind} `{word}`; expected one of: {}", known.join(", ")),
+    // A stack file with its own domain is self-contained: inheriting more could rename a running cluster.
+    let mut fields = if stack.contains_key("public_base_domain") { Map::new() } else { common::settings(path)? };
+    fields.extend(stack);
+    // Line numbers in the converted text would be misleading.
+    let text = serde_saphyr::to_string(&fields).map_err(|error| error.to_string())?;
+    let file: ClusterFile = serde_saphyr::from_str(&text).map_err(|error| explain(&error, None))?;
+    // The API endpoint and the issuer of existing tokens depend on the domain.
+    if file.public_base_domain.is_none() {
+        return Err("`k8s-controllers:public_base_domain` is not set; add it here, or add `public_base_domain` to \
+                    `Thunder.common.yaml`"
+            .into());
     }
+    Ok(file)
 }

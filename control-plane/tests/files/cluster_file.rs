@@ -2,6 +2,9 @@
 
 use camino::Utf8PathBuf;
 use control_plane::cluster::{self, ClusterFile};
+use e2d_pki::cluster::Trust;
+use e2d_pki::{Authority, KeyType};
+use std::collections::BTreeSet;
 use std::error::Error;
 
 fn read(text: &str) -> Result<ClusterFile, String> {
@@ -83,6 +86,55 @@ fn a_file_of_old_says_the_same() {
     assert_eq!(serde_saphyr::to_string(&read(&shown).unwrap()).unwrap(), shown);
 }
 
+#[test]
+fn a_stack_file_inherits_the_nearest_common_settings() {
+    let temporary = tempfile::tempdir().unwrap();
+    let root = Utf8PathBuf::try_from(temporary.path().to_owned()).unwrap();
+    let write = |path: &str, text: &str| {
+        std::fs::create_dir_all(root.join(path).parent().unwrap()).unwrap();
+        std::fs::write(root.join(path), text).unwrap();
+    };
+    let (stack, inner) = ("repo/dev/stacks/Pulumi.k8s-controllers.yaml", "repo/dev/Thunder.common.yaml");
+    let read = || cluster::read(&root.join(stack)).map_err(|error| error.to_string());
+    write(stack, include_str!("data/old.yaml"));
+    write("Thunder.common.yaml", "tag_namespace: outside");
+    write("repo/.git", "");
+    write(
+        "repo/Thunder.common.yaml",
+        "{namespace: co, phase: prod, public_base_domain: example.com, other: '{{ x }}'}",
+    );
+    write(inner, "purpose: sandbox\nphase: dev\n");
+    write("repo/dev/stacks/Thunder.common.yaml", "# empty\n");
+    let file = read().unwrap();
+    assert_eq!(file.endpoint(&file.clusters[0]).unwrap(), "controller.co-aws-us-west-2-sandbox-dev.example.com");
+    assert_eq!(file.tag_namespace, "thunder");
+
+    for (text, expected) in [("phase: '{{ x }}'", "`phase` is a Jinja template"), ("- a", "expected a mapping")] {
+        write(inner, text);
+        let error = read().unwrap_err();
+        assert!(error.contains(&format!("{inner}: {expected}")), "{error}");
+    }
+
+    let own = "config:\n  k8s-controllers:public_base_domain: a.example\n  k8s-controllers:sysenv: own\n";
+    write(stack, &include_str!("data/old.yaml").replace("config:\n", own));
+    assert_eq!(read().unwrap().namespace, None);
+}
+
+#[test]
+fn long_cluster_names_get_distinct_valid_ca_names() {
+    let example = include_str!("../../../docs/reference/clusters.yaml");
+    let file = read(&example.replace("us-east-1", "ap-southeast-2")).unwrap();
+    let names = [file.name(&file.clusters[0]).unwrap(), "a".repeat(63), "a".repeat(62) + "b"];
+    let mut subjects = BTreeSet::new();
+    for subject in names.iter().flat_map(|name| Trust::ALL.map(|trust| trust.name(name, "test"))) {
+        Authority::create(&subject, KeyType::EcdsaP256, "2026-01-01T00:00:00Z".parse().unwrap()).unwrap();
+        assert!(subjects.insert(subject.to_string()), "{subject}");
+    }
+    let fits = "a".repeat(29);
+    let unchanged = format!("Kubernetes Cluster {fits} Proxy Root CA 1");
+    assert_eq!(Trust::Aggregation.name(&fits, "test").common_name(), unchanged);
+}
+
 /// S22: each mistake is named, with what would do.
 #[test]
 fn mistakes_are_named() {
@@ -110,7 +162,8 @@ fn mistakes_are_named() {
         (format!("{GOOD}public_base_domain: example..com\nsysenv: prod\n"), "API endpoint"),
         (format!("{GOOD}sysenv: Prod\n"), "environment name \"Prod\" must be a DNS label"),
         (format!("{GOOD}e2d_snapshot_retention_time: 400\n"), "between 1 and 365 days"),
-        (GOOD.replace("prod", &"p".repeat(30)), "name has 30 characters; the maximum is 29"),
+        (GOOD.replace("prod", &"p".repeat(64)), "1-63 characters"),
+        (GOOD.replace("- name: prod\n ", "-") + "namespace: a\nregion: b\nphase: c\n", "name needs `purpose`"),
         (GOOD.replace("- name: prod\n ", "-"), "`name` is required"),
         (cluster("- name: prod\n  service_cidr: 10.97.0.0/16\n"), "duplicate cluster name"),
         (cluster("- name: other\n  service_cidr: 10.96.128.0/17\n"), "overlap"),
