@@ -38,8 +38,9 @@ impl Controller {
             .set("authorization-mode", "Node,RBAC")
             .set("client-ca-file", self.authority(Trust::Kubernetes))
             .set("enable-admission-plugins", "NodeRestriction")
+            // Webhooks must be reachable before kube-proxy runs on a new controller.
+            .set("enable-aggregator-routing", true)
             .set("encryption-provider-config", self.path(ENCRYPTION))
-            .set("encryption-provider-config-automatic-reload", true)
             .set("etcd-servers", ETCD)
             .set("etcd-cafile", self.authority(Trust::Etcd));
         let flags = pair(flags, ["etcd-certfile", "etcd-keyfile"], "pki/etcd-apiserver")
@@ -59,6 +60,8 @@ impl Controller {
             .set("service-cluster-ip-range", self.cluster.service_cidr)
             // It is not ready any more and serves on, until everybody has heard of that.
             .set("shutdown-delay-duration", "5s")
+            // Otherwise an open exec or log stream delays the shutdown, and e2d's final delta, by a minute.
+            .set("shutdown-send-retry-after", true)
             // Else it waits for a minute for watches that would go on for ever.
             .set("shutdown-watch-termination-grace-period", "5s");
         let flags = pair(flags, ["tls-cert-file", "tls-private-key-file"], "pki/apiserver")
@@ -80,7 +83,7 @@ impl Controller {
         configuration.push(File::public(format!("{FOLDER}/{AUDIT_POLICY}"), audit_policy()));
         configuration.push(self.service_accounts());
         configuration.extend(webhook);
-        // It would read new keys by itself, a minute later; nobody may rely on them before.
+        // No automatic reload: new keys take effect by a rolling restart, so a bad key stops at one API server.
         configuration.push(File {
             path: format!("{FOLDER}/{ENCRYPTION}").into(),
             text: encryption(&self.secrets.get(ENCRYPTION_KEYS)),
