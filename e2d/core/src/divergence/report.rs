@@ -45,4 +45,3 @@ impl HashReport {
         (self.request(), self.compacted, &self.etcd) == (other.request(), other.compacted, &other.etcd)
     }
 }
-

@@ -23,4 +23,3 @@ impl CompletionsArgs {
         output::print(&String::from_utf8_lossy(&script))
     }
 }
-

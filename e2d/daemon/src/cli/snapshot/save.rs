@@ -26,4 +26,3 @@ pub(super) fn save(site: &SiteArgs, format: Format) -> Result<(), Failure> {
         ),
     })
 }
-
