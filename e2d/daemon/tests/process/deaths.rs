@@ -396,6 +396,8 @@ fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
     stage.start()?;
     stage.open();
     stage.has_all()?;
+    // The first write may land in the new epoch's first snapshot. The second is in a delta, which the next restore needs.
+    stage.stored()?;
     stage.stored()?;
     stage.die()?;
     fs_err::remove_dir_all(stage.cluster.data_dir(0))?;
