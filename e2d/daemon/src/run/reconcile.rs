@@ -21,7 +21,7 @@ use crate::disk::files::Files;
 use crate::metrics::Picture;
 use crate::run::code::Code;
 use e2d_core::action::{Action, Kind, Refusal, StopReason};
-use e2d_core::id::Epoch;
+use e2d_core::id::{Epoch, NodeId};
 use e2d_core::observe::{Gate, Process, Seen, World};
 use e2d_core::plan::{self, Plan, TRACKS, Track, Verdict};
 use e2d_core::safety;
@@ -33,6 +33,7 @@ use metrics::Metrics;
 use polling::{EtcdPolling, StorePolling};
 use quota::Forecast;
 use requests::Requests;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -96,6 +97,8 @@ pub(super) struct Reconciler {
     requests: Requests,
     hashes: Hashes,
     forecast: Forecast,
+    /// Each peer's latest unanswered startup check.
+    startup_checks: BTreeMap<NodeId, e2d_gossip::Incoming>,
 }
 
 /// Signals received from the service manager, and notifications sent to it.
@@ -143,6 +146,7 @@ impl Reconciler {
             requests: Requests::default(),
             hashes: Hashes::default(),
             forecast: Forecast::default(),
+            startup_checks: BTreeMap::new(),
             context,
         }
     }
@@ -183,6 +187,7 @@ impl Reconciler {
                 }
             }
             self.ping_watchdog();
+            self.answer_startup_checks().await;
             self.update_hold().await;
             self.compare_hashes();
             match self.gossip.ensure_session(&self.world).await {
@@ -244,7 +249,7 @@ impl Reconciler {
             Event::Request(request) => self.on_request(request).await,
             Event::LeaderMoved { request, successor, outcome } => self.on_leader_moved(request, successor, outcome),
             Event::Testimony(witness, testimony) => self.world.hear_testimony(witness, testimony),
-            Event::Question(question) => self.on_startup_check(question).await,
+            Event::Question(question) => drop(self.startup_checks.insert(question.from.node, question)),
             Event::Done { track, action, outcome } => self.on_action_done(track, &action, &outcome),
             Event::Hashed { hash, took } => self.on_hashed(hash, took),
             Event::DeltaProgress(recorded) => self.on_delta_progress(recorded),

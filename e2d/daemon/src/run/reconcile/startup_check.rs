@@ -7,12 +7,19 @@ use e2d_core::interview::{self, Question};
 use e2d_core::plan::Track;
 
 impl Reconciler {
-    /// Persists a peer's check, then answers it. Drops it while an action may be writing the same file; the peer
-    /// retries.
-    pub(super) async fn on_startup_check(&mut self, incoming: e2d_gossip::Incoming) {
-        let writing = !self.is_idle(Track::Node);
+    /// Answers the queued checks, unless an action may be writing the same file.
+    pub(super) async fn answer_startup_checks(&mut self) {
+        if self.is_idle(Track::Node) {
+            for incoming in std::mem::take(&mut self.startup_checks).into_values() {
+                self.answer_startup_check(incoming).await;
+            }
+        }
+    }
+
+    /// Persists a peer's check, then answers it.
+    async fn answer_startup_check(&mut self, incoming: e2d_gossip::Incoming) {
         let Ok(question) = serde_json::from_slice::<Question>(&incoming.body) else { return };
-        if writing || question.node != incoming.from.node {
+        if question.node != incoming.from.node {
             return;
         }
         let (testimony, recall) = interview::testify(&self.world, &question);
