@@ -31,7 +31,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         continuously on all three, and to three voters. The baseline runs zstd -d, etcdutl snapshot \
         restore with the same flags, and etcd, on three machines in parallel. Runs alternate and restore \
         the same snapshot from a directory. Two more cases add a million changes to the smaller database: \
-        in deltas, and in a later snapshot. All times count from the start."
+        in deltas, and in a later snapshot, which is also restored by hand. All times count from the start."
         .into();
     record.goal = format!("≤ {GOAL} × by hand; with a million changes, ≤ {GOAL_WITH_CHANGES} × without them");
     record.data_set = format!(
@@ -73,18 +73,19 @@ async fn size(run: &Run, record: &mut Record, megabytes: u64, runs: usize) -> Re
     let plain = own.write.clone();
     record.series.extend(by_hand.into_series().chain(own.into_series()));
     if megabytes == SIZES[0].0 {
-        let [replayed, saved] = Box::pin(with_changes(run, &mut before)).await?;
+        let [replayed, saved, by_hand] = Box::pin(with_changes(run, &mut before)).await?;
         let goal = format!("a million changes in deltas: ≤ {GOAL_WITH_CHANGES} × without them");
         record.verdicts.push(Verdict::at_most(&goal, ratio(&replayed.write, &plain), GOAL_WITH_CHANGES, "×"));
-        record.series.extend(replayed.into_series().chain(saved.into_series()));
+        record.series.extend([replayed, saved, by_hand].into_iter().flat_map(Times::into_series));
     }
     before.cluster.well()
 }
 
 /// Restores a million more keys from deltas, and then from a snapshot. The difference is the cost of the replay.
-async fn with_changes(run: &Run, before: &mut Before<'_>) -> Result<[Times; 2]> {
+async fn with_changes(run: &Run, before: &mut Before<'_>) -> Result<[Times; 3]> {
     let mut replayed = Times::new("e2d, a million changes in deltas");
     let mut saved = Times::new("e2d, the same data in a snapshot");
+    let mut by_hand = Times::new("by hand, that snapshot (baseline)");
     let runs = run.runs.unwrap_or(RUNS_WITH_CHANGES);
     before.change().await?;
     for _ in 0..runs {
@@ -94,10 +95,12 @@ async fn with_changes(run: &Run, before: &mut Before<'_>) -> Result<[Times; 2]> 
     before.cluster.whole(&[1]).await?;
     until("a snapshot", async || before.cluster.verb(1, &["snapshot", "save"]).await).await?;
     before.cluster.machines.power_off(1)?;
+    before.archive = newest(&before.store)?;
     for _ in 0..runs {
         back(run, before, CHANGES, &mut saved).await?;
+        back_by_hand(run, before, &mut by_hand).await?;
     }
-    Ok([replayed, saved])
+    Ok([replayed, saved, by_hand])
 }
 
 /// Seconds from the start to each milestone.
