@@ -22,7 +22,8 @@ const BOOT: &str = "cd /etc/kubernetes
     $kubeconfig --output /root/kubeconfig
     $kubeconfig --aws --output /root/iam-kubeconfig
     control-plane token create --kubeconfig /root/kubeconfig > /root/token";
-const JOIN: &str = "control-plane join --server https://10.77.0.1:6443 --ca-file /root/ca.crt --token-file /root/token";
+pub(super) const JOIN: &str =
+    "control-plane join --server https://10.77.0.1:6443 --ca-file /root/ca.crt --token-file /root/token";
 /// The API server is killed, because without etcd its graceful shutdown lasts until the stop timeout.
 const LOSE_ETCD_DISK: &str = "units='kube-scheduler kube-controller-manager kube-apiserver e2d'
     systemctl stop --no-block $units

@@ -1,6 +1,6 @@
 //! Node, service and host DNS through the real `coredns`, kube-proxy and systemd-resolved.
 
-use super::cluster::{Cluster, TIMEOUT};
+use super::cluster::{Cluster, JOIN, TIMEOUT};
 use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
 use e2d_tests_kube::Machine;
@@ -25,6 +25,7 @@ pub(super) fn check(cluster: &Cluster) -> Result<()> {
     a_namespace_named_service_keeps_its_names(cluster)?;
     hosts_resolve_cluster_names(&cluster.controller)?;
     hosts_resolve_cluster_names(&cluster.worker)?;
+    join_warns_when_lookups_bypass_the_relay(&cluster.worker)?;
     cluster.worker.types("systemctl stop db", &[])?;
     dig(cluster, "db.service.real.thunder", &["NOERROR", "ANSWER: 0,"])?;
     cluster.worker.types("systemctl stop control-plane-advertise", &[]).map(drop)
@@ -90,6 +91,14 @@ fn hosts_resolve_cluster_names(machine: &Machine) -> Result<()> {
         ensure!(machine.said("getent", &["ahostsv4", "web.upstream.test"]).is_err(), "other names reach cluster DNS");
         let upstreams = machine.types("cat /run/systemd/resolve/resolv.conf", &[])?;
         ensure!(!upstreams.contains("\nnameserver"), "CoreDNS would forward to itself: {upstreams}");
+    }
+    Ok(())
+}
+
+fn join_warns_when_lookups_bypass_the_relay(worker: &Machine) -> Result<()> {
+    for (action, should_warn) in [("resolvectl revert kube-dns0", true), ("systemctl restart kube-host-dns", false)] {
+        let output = worker.types(&format!("{action}; {JOIN} 2>&1"), &[])?;
+        ensure!(output.contains("HostDnsNotConfigured") == should_warn, "after `{action}`: {output}");
     }
     Ok(())
 }
