@@ -222,6 +222,15 @@ impl Refusal {
 }
 
 impl Action {
+    /// Returns whether this action may choose a backup, and therefore needs a current listing of the store (S3).
+    #[must_use]
+    pub fn chooses_backup(&self) -> bool {
+        match self {
+            Self::WriteLineage { lineage, .. } => matches!(lineage.state, LineageState::Forming | LineageState::Paused),
+            other => matches!(other, Self::Import),
+        }
+    }
+
     /// Returns the kind of this action.
     #[must_use]
     pub fn kind(&self) -> Kind {

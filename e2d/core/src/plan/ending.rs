@@ -82,11 +82,16 @@ fn seal(world: &World, lineage: &Lineage) -> Verdict {
             None => Verdict::Act(Action::Stop { why: StopReason::Sealing(lineage.epoch) }),
         };
     }
+    let is_alone = lineage.members.iter().all(|member| member.node == world.node());
     match (world.state.phase, &world.data) {
         (Phase::Joining, Some(DataDir::Empty | DataDir::Unlogged(_))) => retire(
             world,
             format!("epoch {} is {}, and this node had not finished joining", lineage.epoch, lineage.state),
         ),
+        // Only sealed or empty nodes advance the request.
+        (Phase::Founding, Some(DataDir::Empty)) if is_alone || safety::others_have_nothing(world, lineage) => {
+            retire(world, format!("epoch {} is {}, and no member has data", lineage.epoch, lineage.state))
+        }
         // There is no data to seal, as the node state already shows.
         (Phase::Founding, Some(DataDir::Empty)) => {
             Verdict::Wait(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state })

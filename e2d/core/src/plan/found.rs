@@ -118,6 +118,11 @@ fn advance(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
     if live && world.runs().is_none() && is_deserted(world, lineage) {
         return retire(world, "this initial member never started, and no other member has data".to_owned());
     }
+    // Its snapshot may be pruned or damaged by now.
+    let member = lineage.founder_member(founder);
+    if live && !world.state.ran && !has_data && lineage.members.iter().all(|listed| listed.member != member) {
+        return retire(world, format!("initial member {member} was removed from the cluster before it started"));
+    }
     match world.runs() {
         Some(Gate::Open) => became_member(world),
         Some(Gate::Gated) if live => reopen(world, lineage),

@@ -8,7 +8,7 @@
 
 use crate::action::{Action, Cluster, Launch, Refusal};
 use crate::id::NodeId;
-use crate::lineage::Lineage;
+use crate::lineage::{Lineage, Recorded};
 use crate::memory::{Heard, Phase, Recall, State};
 use crate::observe::{DataDir, ExitCause, Gate, Process, World};
 use crate::query::{health, loss, member_list};
@@ -16,6 +16,7 @@ use crate::reason::Reason;
 use crate::step::{republish, resync, retire, startup};
 use crate::upgrade;
 use crate::verdict::Verdict;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Considers starting etcd on existing data.
@@ -98,7 +99,7 @@ fn remember_others(world: &World) -> Option<Recall> {
         recall.members = member_list::of(world, members);
     }
     let kept = member_list::storeless_update(world);
-    let mut due = recall.members != world.recall.members || kept.is_some();
+    let mut due = recall.members != world.recall.members || kept.is_some() || is_overruled(world, &recall);
     if due {
         recall.lineage = kept.or(recall.lineage);
         recall.listed = recall.lineage.as_ref().map(Lineage::version).unwrap_or_default();
@@ -128,4 +129,15 @@ fn remember_others(world: &World) -> Option<Recall> {
     recall.heard.retain(|node, _| kept.contains(&Some(*node)) || world.peers.contains_key(node));
     recall.addresses.retain(|node, _| kept.contains(&Some(*node)));
     Some(recall)
+}
+
+/// Returns whether the next startup check would prefer the stored member list, although etcd has since reported other
+/// voters. That happens when a slow write of the lineage object completes after a promotion.
+fn is_overruled(world: &World, recall: &Recall) -> bool {
+    let Some(lineage) = world.lineage().filter(|lineage| lineage.version() > recall.listed) else { return false };
+    let polled_at = world.members().and(world.etcd.members.as_ref()).map(|seen| seen.at);
+    let voters = |members: &[Recorded]| -> BTreeSet<_> {
+        members.iter().filter(|member| !member.learner).map(|member| member.member).collect()
+    };
+    polled_at.is_some_and(|at| at > world.lineage_since) && voters(&lineage.members) != voters(&recall.members)
 }

@@ -108,7 +108,9 @@ fn current_check(world: &World) -> Result<&Interview, Verdict> {
 /// Detects a rollback from snapshots, which hold only committed data: one taken here is ahead of this disk, or any is
 /// ahead of a majority. `Err` is the verdict to return instead of starting.
 pub(crate) fn check_store(world: &World, index: u64) -> Result<(), Verdict> {
-    let (Some(me), Some(place), Some(view)) = (world.node(), world.state.place, world.store_view()) else {
+    // The evidence does not expire when a poll fails, or while this node writes the lineage object.
+    let view = world.store.as_ref().map(|seen| &seen.value);
+    let (Some(me), Some(place), Some(view)) = (world.node(), world.state.place, view) else {
         return Ok(());
     };
     let archives = || view.archives.iter().filter(|archive| archive.is_of(&place) && !archive.sealed);

@@ -293,3 +293,13 @@ fn another_name_for_the_same_cluster_leaves_nobody() {
     }
     assert!(gives_up(&world), "two founded another: {}", plan::plan(&world).report);
 }
+
+/// S13: a node that never created its data can neither seal it nor advance a pause or recovery.
+#[test]
+fn an_empty_initial_member_retires_during_a_pause_only_if_no_member_has_data() {
+    for (size, retires) in [(1, true), (3, false)] {
+        let mut world = worlds::settled(&lineage(size, 1, LineageState::Pausing, ClaimKind::Birth), Phase::Founding);
+        (world.data, world.state.ran) = (Some(DataDir::Empty), false);
+        assert_eq!(gives_up(&world), retires, "{size} members");
+    }
+}

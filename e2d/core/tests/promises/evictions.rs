@@ -381,7 +381,7 @@ fn caught_up() -> (World, MemberId) {
     world.etcd.members.iter_mut().for_each(|seen| seen.value[2].learner = true);
     let record = e2d_core::plan::record::of(&world, world.members().unwrap());
     world.recall.lineage.as_mut().unwrap().members.clone_from(&record);
-    world.recall.members = record;
+    (world.recall.members, world.recall.listed) = (record, lineage.version());
     let recorded = world.recall.lineage.clone();
     worlds::see_store(&mut world, recorded.as_ref(), vec![]);
     (world, learner)

@@ -61,6 +61,27 @@ fn what_was_outvoted_does_not_hold_the_start_back() {
     assert!(launch(&world).is_some());
 }
 
+/// S11: `e2d recover` writes the lineage object, which outdates the listing just as a failed poll does.
+#[test]
+fn a_detected_rollback_blocks_the_start_without_a_current_listing() {
+    let changes: [fn(&mut World); 2] = [
+        |world| world.store_is_outdated = true,
+        |world| world.see_store(Err(Trouble::Unreachable("timed out".to_owned()))),
+    ];
+    for change in changes {
+        for is_rolled_back in [false, true] {
+            let mut world = answered();
+            world.interview.as_mut().unwrap().since = ago(10);
+            retell(&mut world, |told| told.serves = false);
+            if is_rolled_back {
+                see_own_archive_ahead(&mut world);
+            }
+            change(&mut world);
+            assert_eq!(launch(&world).is_none(), is_rolled_back);
+        }
+    }
+}
+
 /// S11, S16: each thing that the others may know better.
 #[test]
 fn an_answer_that_knows_better_holds_the_start_back() {
@@ -388,4 +409,27 @@ fn a_majority_that_was_set_back_does_not_start() {
     };
     assert!(!starts(900, false));
     assert!(starts(901, false) && starts(900, true));
+}
+
+/// S13: the stored list was written before a promotion, and arrived after it.
+#[test]
+fn a_late_lineage_write_does_not_hide_a_promoted_voter() {
+    for (polled_ago, voters) in [(1, 3), (3, 2)] {
+        let mut stored = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
+        let mut world = worlds::follower(&stored);
+        let save = |world: &mut World| {
+            while let Some(Action::Recall(recall)) = plan::plan(world).node {
+                (world.recall, world.recalled_at) = (*recall, Some(world.now));
+            }
+        };
+        world.state.home = Some(world.me.peer_url.clone());
+        save(&mut world);
+        (stored.seq, stored.members[2].learner) = (stored.seq + 1, true);
+        see_store(&mut world, Some(&stored), vec![]);
+        (world.recall.lineage, world.lineage_since) = (Some(stored.clone()), ago(2));
+        world.etcd.members.as_mut().unwrap().at = ago(polled_ago);
+        save(&mut world);
+        let fellows = interview::fellows(&world, &worlds::place(&stored, 1));
+        assert_eq!(fellows.voters, voters, "etcd was polled {polled_ago} s ago");
+    }
 }

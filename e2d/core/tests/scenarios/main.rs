@@ -76,6 +76,7 @@ mod tests {
         hold: "hold",
         interview_missing: "interview-missing",
         late_founder: "late-founder",
+        removed_founder: "removed-founder",
         learner_catches_up: "learner-catches-up",
         newer_epoch: "newer-epoch",
         private_folders: "private-folders",

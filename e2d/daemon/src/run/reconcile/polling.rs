@@ -62,14 +62,8 @@ impl Reconciler {
     /// A terminating member stores its last delta just before it is proved gone. A restore point chosen from an
     /// earlier listing would miss those writes (S3).
     pub(super) fn awaits_listing(&mut self, action: Option<&Action>) -> bool {
-        let chooses_backup = match action {
-            Some(Action::WriteLineage { lineage, .. }) => {
-                matches!(lineage.state, LineageState::Forming | LineageState::Paused)
-            }
-            other => matches!(other, Some(Action::Import)),
-        };
         let awaited = self.store_polling.awaited.take();
-        if !chooses_backup || !self.is_idle(Track::Node) {
+        if !action.is_some_and(Action::chooses_backup) || !self.is_idle(Track::Node) {
             return false;
         }
         let awaited = awaited.unwrap_or_else(|| {
