@@ -144,7 +144,7 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
             sim.copies.insert(h, sim.hosts[h].volume.clone());
         }
         Fault::SetBack(h) => {
-            if let Some(copy) = sim.copies.remove(&h).filter(|_| !sim.hosts[h].gone) {
+            if let Some(copy) = sim.copies.remove(&h).filter(|copy| !sim.hosts[h].gone && can_be_fenced(sim, h, copy)) {
                 replace(sim, h, Volume { set_back: true, ..copy });
             }
         }
@@ -208,6 +208,14 @@ fn wipe(sim: &mut Sim, h: usize) {
 }
 
 /// The machine comes up with another disk.
+/// Excludes a documented limit: only the store can fence the sole voter of an old epoch, and S17 does not wait for it.
+fn can_be_fenced(sim: &Sim, h: usize, copy: &Volume) -> bool {
+    let is_replaced = |cluster| sim.store(h).lineage().is_some_and(|lineage| lineage.cluster_id() != cluster);
+    let is_stale_quorum =
+        copy.data.as_ref().is_some_and(|disk| disk.applied.voters().len() == 1 && is_replaced(disk.cluster));
+    !is_stale_quorum || sim.hosts[h].access == Access::Open
+}
+
 fn replace(sim: &mut Sim, h: usize, volume: Volume) {
     sim.power_off(h);
     sim.hosts[h].volume = volume;

@@ -94,6 +94,10 @@ pub struct Process {
     pub recorded: Option<(ClusterId, raft::Keys)>,
     /// Counts the looks at the store, so that an older one that is due does nothing.
     pub looks: u64,
+    /// The last store poll that succeeded.
+    pub completed_poll: u64,
+    /// The store poll that a planned action waits for.
+    pub awaited_poll: Option<u64>,
     /// The round of questions that is being put.
     pub round: Option<Round>,
     /// What a bug remembers.

@@ -54,7 +54,7 @@ pub struct Archive {
 
 impl Archive {
     /// Whether nobody disagreed with what is in it, as far as the lineage object tells.
-    fn counts(&self, lineage: &Lineage) -> bool {
+    pub(crate) fn counts(&self, lineage: &Lineage) -> bool {
         !self.seen.sealed || lineage.named().any(|named| named == self.seen.id)
     }
 }
@@ -247,13 +247,16 @@ impl Store {
         Some(self.replay(archive, archive.whole.clone(), source.revision, Moment(u64::MAX)))
     }
 
-    /// Whether anything that is stored of a cluster has this write.
+    /// Returns whether `write` is in a readable backup that outranks a sole survivor's final snapshot: by a higher
+    /// revision or a later term (ADR 13).
     #[must_use]
-    pub fn holds(&self, cluster: ClusterId, write: Write) -> bool {
-        let mut archives = self.archives.iter().filter(|archive| archive.cluster == cluster);
-        let segments = self.segments.get(&cluster).into_iter().flatten();
-        archives.any(|archive| archive.whole.writes.contains_key(&write))
-            || segments.flat_map(|segment| &segment.writes).any(|(stored, _)| *stored == write)
+    pub fn outranks(&self, last: &Archive, write: Write) -> bool {
+        let readable = || self.archives.iter().filter(|archive| archive.cluster == last.cluster && !archive.damaged);
+        let has_later_term = readable().any(|archive| archive.seen.term > last.seen.term);
+        readable().any(|archive| {
+            let restored = self.replay(archive, archive.whole.clone(), Revision(i64::MAX), Moment(u64::MAX));
+            restored.writes.contains_key(&write) && (has_later_term || restored.revision > last.seen.revision)
+        })
     }
 
     /// Where the record of a cluster ended at a moment.

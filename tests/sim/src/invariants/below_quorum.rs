@@ -60,7 +60,10 @@ pub fn notes(sim: &mut Sim, h: usize, state: &State) {
         lineage.pinned.is_some_and(|pinned| is_there(pinned.archive) && (pinned.epoch == place.epoch || volume.damaged))
     });
     let over = is_kept || sim.ledger.live.keys().next_back().is_some_and(|epoch| *epoch > place.epoch);
-    let is_member = newest.is_some_and(|newest| newest.applied.seats.contains_key(&disk.member));
+    // Only a disk that has since been damaged may have applied the removal.
+    let disks = sim.hosts.iter().filter_map(|host| host.volume.data.as_deref());
+    let furthest = disks.filter(|other| other.cluster == disk.cluster).max_by_key(|other| other.applied.index);
+    let is_member = newest.into_iter().chain(furthest).all(|other| other.applied.seats.contains_key(&disk.member));
     let whole = ledger::whole(sim, disk.cluster, Some(h));
     // Who was there a moment ago is there, for all that anybody knows.
     let stays = |id: &&MemberId| whole.contains(*id) || (**id != disk.member && was_heard(sim, **id));
@@ -68,8 +71,15 @@ pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     let (others, voters) = (voters.iter().filter(stays).count(), voters.len());
     // The only member of an epoch that went live knows whether it has served.
     let live = sim.ledger.live.get(&place.epoch) == Some(&disk.cluster);
-    let lived = sim.ledger.served.contains(&disk.cluster) || (live && voters > 1);
-    if !over && is_member && lived && !quorum::reached(others, voters) {
+    // The epoch can go live after the last store poll of a member whose restored data is unreadable.
+    let stored = sim.hosts[h].process.as_ref().and_then(|process| process.world.stored());
+    let raced = volume.damaged && stored.is_some_and(|(lineage, _)| lineage.state == LineageState::Forming);
+    let lived = sim.ledger.served.contains(&disk.cluster) || (live && voters > 1 && !raced);
+    // A removal can commit while a member with unreadable data is told that the others have quorum.
+    let known = disk.applied.voters();
+    let recent = known.iter().filter(|id| **id != disk.member && was_heard(sim, **id)).count();
+    let has_just_shrunk = volume.damaged && known.len() > voters && quorum::reached(recent, known.len());
+    if !over && is_member && lived && !has_just_shrunk && !quorum::reached(others, voters) {
         let why = format!("host{h} discards its data, leaving {others} of {voters} disks");
         sim.breach("S4", &why);
     }

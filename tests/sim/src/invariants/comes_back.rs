@@ -101,7 +101,8 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
         _ => lineage.cluster_id(),
     };
     let ends = matches!(lineage.state, LineageState::Pausing | LineageState::Paused);
-    if is_held(sim, cluster) && !ends {
+    let was_abandoned = cluster != lineage.cluster_id() && !sim.ledger.live.values().any(|live| *live == cluster);
+    if is_held(sim, cluster) && !ends && !was_abandoned {
         return too_few(sim, cluster);
     }
     let dead = |url: &str| sim.hosts.iter().any(|host| host.gone && host.peer_url == url);
@@ -117,7 +118,11 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
     if let Some(strange) = lineage.members.iter().find(|member| member.node.is_none()) {
         return Some(format!("member {} is down and was never managed by e2d", strange.member));
     }
-    let readable = sim.stores.iter().flat_map(|store| &store.archives).any(|archive| !archive.damaged);
+    if lineage.state == LineageState::Forming && is_blocked_by_old_disks(sim, lineage) {
+        return Some("the initial members are lost, and the other hosts have disks of an older epoch".into());
+    }
+    let mut archives = sim.stores.iter().flat_map(|store| &store.archives);
+    let readable = archives.any(|archive| !archive.damaged && archive.counts(lineage));
     let claimed = lineage.claim.source.filter(|_| lineage.state == LineageState::Forming);
     let ordered = lineage.ending.as_ref().and_then(|ending| match ending.next {
         Next::Restore(source) if ends => Some(source),
@@ -131,6 +136,15 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
     });
     let lived = sim.setup.has_store && !sim.ledger.live.is_empty();
     ((lived && !readable) || lost).then(|| "the snapshot to restore is missing or damaged".into())
+}
+
+/// Returns whether rolled-back disks leave too few hosts for a restore. They keep their data until an epoch is live.
+fn is_blocked_by_old_disks(sim: &Sim, lineage: &Lineage) -> bool {
+    let is_old = |host: &&crate::host::Host| {
+        host.volume.set_back && host.volume.state.place.is_some_and(|place| place.epoch < lineage.epoch)
+    };
+    let (old, free): (Vec<_>, Vec<_>) = sim.hosts.iter().filter(|host| !host.gone).partition(is_old);
+    !old.is_empty() && !quorum::reached(free.len(), super::resized::size(sim))
 }
 
 fn too_few(sim: &Sim, cluster: ClusterId) -> Option<String> {

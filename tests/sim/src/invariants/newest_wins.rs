@@ -6,7 +6,6 @@
 use crate::ledger;
 use crate::raft::Write;
 use crate::sim::Sim;
-use crate::store::Store;
 use e2d_core::lineage::{Lineage, LineageState, Pinned, Source};
 use e2d_core::memory::Phase;
 use e2d_core::quorum;
@@ -86,12 +85,11 @@ fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
     };
     let Some(restored) = sim.stores.iter().find_map(|store| store.source(&source)) else { return };
     let acked = sim.ledger.acked.get(cluster).into_iter().flatten();
-    let is_sealed = |store: &Store| store.archive(source.archive).is_some_and(|archive| archive.seen.sealed);
-    let is_lone = sim.stores.iter().any(is_sealed);
-    let is_there = |write: Write| sim.stores.iter().any(|store| store.holds(*cluster, write));
-    let mut missing = acked
-        .filter(|(write, _)| !restored.writes.contains_key(*write))
-        .filter(|(write, _)| !is_lone || is_there(**write));
+    let last = sim.stores.iter().find_map(|store| store.archive(source.archive)).filter(|archive| archive.seen.sealed);
+    let must_survive =
+        |write: Write| last.is_none_or(|last| sim.stores.iter().any(|store| store.outranks(last, write)));
+    let mut missing =
+        acked.filter(|(write, _)| !restored.writes.contains_key(*write)).filter(|(write, _)| must_survive(**write));
     if let Some((write, revision)) = missing.find(|(_, revision)| **revision <= source.revision) {
         let (epoch, until) = (source.epoch, source.revision);
         sim.breach(
@@ -101,10 +99,11 @@ fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
     }
 }
 
-/// A restore goes as far as the store leads, by what its claimer has seen of it.
+/// A restore reaches as far as the claimer's listing. Not checked: listings from a cache, which can grow afterwards.
 fn leaves_nothing(sim: &mut Sim, lineage: &Lineage) {
     let (Some(source), Some(ended)) = (lineage.claim.source, lineage.history.last()) else { return };
     let claimer = sim.hosts.iter().find(|host| host.volume.node() == Some(lineage.claim.by));
+    let claimer = claimer.filter(|host| !host.stale && !sim.ledger.claims.contains(&lineage.claim.nonce));
     let view = claimer.and_then(|host| host.process.as_ref()?.world.store.as_ref());
     let archives = view.into_iter().flat_map(|seen| &seen.value.archives);
     let ours = archives.filter(|archive| (archive.lineage, archive.epoch) == (lineage.lineage, ended.epoch));

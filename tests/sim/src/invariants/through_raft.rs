@@ -1,6 +1,7 @@
 //! S8: e2d changes a keyspace only through raft.
 //!
-//! Members that applied the same log must have the same keys. Not checked: an edit that all members make identically.
+//! Members that applied the same log must have the same keys. Not checked: an edit that all members make identically,
+//! and clusters that lost committed entries to an undetectable rollback.
 
 use crate::acts::data::hash;
 use crate::sim::Sim;
@@ -12,7 +13,8 @@ pub fn check(sim: &mut Sim) {
     let mut seen: BTreeMap<(ClusterId, usize, u64), (MemberId, u32)> = BTreeMap::new();
     let mut broken = None;
     for host in sim.hosts.iter().filter(|host| host.speaks().is_some()) {
-        let Some(disk) = host.volume.data.as_ref() else { continue };
+        let disk = host.volume.data.as_ref().filter(|disk| !sim.ledger.forgiven.contains(&disk.cluster));
+        let Some(disk) = disk else { continue };
         let Some(last) = disk.applied.index.checked_sub(1).and_then(|last| disk.log.get(last)) else { continue };
         let hash = hash(&disk.applied.keys);
         let (other, first) = *seen.entry((disk.cluster, disk.applied.index, last.term)).or_insert((disk.member, hash));

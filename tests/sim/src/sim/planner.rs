@@ -2,6 +2,8 @@
 
 use super::{Event, Sim};
 use crate::gossip::{COPY, WORD};
+use e2d_core::action::Action;
+use e2d_core::plan::Track;
 use e2d_core::word::Word;
 use e2d_gossip::Input;
 use rand::Rng;
@@ -46,12 +48,29 @@ impl Sim {
             Some(mutant) => mutant.word(plan.word, &mut process.memo),
         };
         self.tell(h, word);
+        let awaits_listing = self.awaits_listing(h, plan.node.as_ref());
         for (track, action) in actions {
             let Some(process) = &mut self.hosts[h].process else { return };
-            if !std::mem::replace(&mut process.busy[track as usize], true) {
+            let is_deferred = track == Track::Node && awaits_listing;
+            if !is_deferred && !std::mem::replace(&mut process.busy[track as usize], true) {
                 crate::acts::begin(self, h, track, action);
             }
         }
+    }
+
+    /// Models the daemon: an action that chooses a backup waits for a listing that started after it was planned.
+    fn awaits_listing(&mut self, h: usize, action: Option<&Action>) -> bool {
+        let Some(process) = &mut self.hosts[h].process else { return false };
+        let awaited = process.awaited_poll.take();
+        if !action.is_some_and(Action::chooses_backup) || process.busy[Track::Node as usize] {
+            return false;
+        }
+        process.awaited_poll = Some(awaited.unwrap_or(process.looks + 1)).filter(|poll| process.completed_poll < *poll);
+        let waits = process.awaited_poll.is_some();
+        if awaited.is_none() {
+            self.look_again(h);
+        }
+        waits
     }
 
     /// Tells what is new of the word, and of the lineage copy.

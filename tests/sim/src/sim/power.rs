@@ -107,6 +107,8 @@ impl Sim {
             records: false,
             recorded: None,
             looks: 0,
+            completed_poll: 0,
+            awaited_poll: None,
             round: None,
             memo: Memo::default(),
             hashing: Hashing::default(),

@@ -47,6 +47,9 @@ impl Sim {
         if process.looks != count {
             return;
         }
+        if look.is_ok() {
+            process.completed_poll = count;
+        }
         process.world.see_store(look);
         process.looks += 1;
         let next = process.looks;

@@ -170,6 +170,10 @@ fn meet(process: &mut Process) -> bool {
         let alive = status.state != State::Down;
         let known = world.peers.get(&node).map(|peer| (peer.boot, peer.alive));
         changed |= known != Some((status.peer.boot, alive));
+        // The world drops a node's state when its process changes, which a disk copy can do in both directions.
+        if known.is_some_and(|(boot, _)| boot != status.peer.boot) {
+            gossip.forget(node);
+        }
         world.see_peer(node, status.peer.boot, status.peer.addr, alive, status.last_heard);
     }
     changed
