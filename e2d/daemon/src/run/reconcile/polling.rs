@@ -5,7 +5,6 @@ use crate::run::observe::Activity;
 use crate::run::observe::pace::SETTLED_POLL;
 use e2d_core::action::Action;
 use e2d_core::id::{BootId, NodeId, Nonce};
-use e2d_core::lineage::LineageState;
 use e2d_core::memory::Phase;
 use e2d_core::plan::Track;
 use e2d_core::report::Report;
