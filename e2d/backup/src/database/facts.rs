@@ -1,6 +1,6 @@
 //! Validates a database and collects its metadata in one pass.
 
-use super::latest::{self, History, Tracker};
+use super::latest::{self, History, Tally, Tracker};
 use super::{Database, DatabaseError, record};
 use crate::bolt::{Cursor, Reached};
 use e2d_core::auth::AuthState;
@@ -21,7 +21,7 @@ pub struct Facts {
     pub revision: Revision,
     /// The newest revision that was compacted away, finished or only begun; 0 for none.
     pub compact_revision: Revision,
-    /// How many keys a client would have found; from 1.8 million on that is an estimate.
+    /// The number of live keys. Above 1.8 million it is an estimate if a compaction was in progress.
     pub keys: u64,
     /// How many changes are kept, deletions and superseded values included.
     pub changes: u64,
@@ -148,6 +148,7 @@ pub(super) struct Meta {
     learners: Vec<MemberId>,
     storage_version: Option<String>,
     pub(super) compact_revision: Revision,
+    finished_compaction: Revision,
 }
 
 impl<R: Read + Seek> Database<R> {
@@ -222,6 +223,9 @@ impl<R: Read + Seek> Database<R> {
                 b"scheduledCompactRev" | b"finishedCompactRev" => {
                     let (position, _) = record::Position::parse(value).ok_or("invalid compaction revision")?;
                     meta.compact_revision = meta.compact_revision.max(position.revision);
+                    if key == b"finishedCompactRev" {
+                        meta.finished_compaction = position.revision;
+                    }
                 }
                 b"confState" => {
                     let state: ConfState = json(value)?;
@@ -289,7 +293,7 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
     for bucket in ["members_removed", "authUsers", "authRoles"] {
         database.walk(bucket, &mut reached, |_, _| Ok(()))?;
     }
-    let keyspace = keyspace(database, reached)?;
+    let keyspace = keyspace(database, reached, &meta, Some(Tracker::new()))?;
     let revision = keyspace.last.max(meta.compact_revision).max(Revision(1));
     let keys = match keyspace.keys {
         Some(keys) => keys,
@@ -320,24 +324,34 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
 struct Keyspace {
     last: Revision,
     changes: u64,
-    /// `None` when there are too many to count at once.
+    /// `None` if counting needs more passes.
     keys: Option<u64>,
     reached: Reached,
 }
 
-fn keyspace<R: Read + Seek>(database: &mut Database<R>, reached: Reached) -> Result<Keyspace, DatabaseError> {
+/// Prefers the tracker's count while it fits, because that does not depend on how etcd compacts.
+fn keyspace<R: Read + Seek>(
+    database: &mut Database<R>,
+    reached: Reached,
+    meta: &Meta,
+    mut tracker: Option<Tracker>,
+) -> Result<Keyspace, DatabaseError> {
     let mut history = History::marking(database, Revision(i64::MAX), reached);
     let (mut last, mut changes) = (Revision(0), 0);
-    let mut tracker = Some(Tracker::new());
+    let mut tally = Tally::new(meta.compact_revision);
     while let Some((position, deletion, head)) = history.next(database)? {
         last = position.revision;
         changes += 1;
-        if let (Some(tracker), Some(head)) = (&mut tracker, head) {
+        let Some(head) = head else { continue };
+        tally.note(position, deletion, head.version);
+        if let Some(tracker) = &mut tracker {
             tracker.note(&head.key, position, deletion);
         }
         tracker = tracker.filter(|tracker| !tracker.is_full());
     }
-    Ok(Keyspace { last, changes, keys: tracker.map(|tracker| tracker.count()), reached: history.into_reached() })
+    let tallied = tally.count().filter(|_| meta.finished_compaction == meta.compact_revision);
+    let keys = tracker.map(|tracker| tracker.count()).or(tallied);
+    Ok(Keyspace { last, changes, keys, reached: history.into_reached() })
 }
 
 fn number(value: &[u8]) -> Result<u64, String> {
@@ -350,4 +364,39 @@ fn text(value: &[u8]) -> Result<String, String> {
 
 fn json<'a, T: Deserialize<'a>>(value: &'a [u8]) -> Result<T, String> {
     serde_json::from_slice(value).map_err(|error| error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Counts as if the tracker had overflowed.
+    fn tally(bytes: &[u8], change: impl Fn(&mut Meta)) -> (Option<u64>, Facts) {
+        let mut database = Database::open(std::io::Cursor::new(bytes)).unwrap();
+        let mut reached = database.reached.clone();
+        let mut meta = database.meta(&mut reached).unwrap();
+        change(&mut meta);
+        (keyspace(&mut database, reached, &meta, None).unwrap().keys, database.facts().unwrap())
+    }
+
+    const COMPACTED: [&[u8]; 2] =
+        [include_bytes!("../../tests/data/etcd-3.4/snap.db"), include_bytes!("../../tests/data/etcd-3.6/snap.db")];
+
+    #[test]
+    fn keys_are_counted_in_one_pass_without_a_tracker() {
+        for bytes in COMPACTED {
+            let (keys, facts) = tally(bytes, |_| {});
+            assert!(facts.compact_revision > Revision(0) && facts.changes > facts.keys, "{facts:?}");
+            assert_eq!(keys, Some(facts.keys));
+        }
+        let (keys, facts) = tally(include_bytes!("../../tests/data/old-etcdctl/snap.db"), |_| {});
+        assert_eq!(keys, Some(facts.keys));
+    }
+
+    #[test]
+    fn an_unfinished_compaction_needs_the_tracker() {
+        assert_eq!(tally(COMPACTED[1], |meta| meta.compact_revision.0 += 1).0, None);
+        // `etcdutl snapshot restore --mark-compacted` only schedules one.
+        assert_eq!(tally(include_bytes!("../../tests/data/etcd-3.6-raised/db"), |_| {}).0, None);
+    }
 }

@@ -129,7 +129,38 @@ impl Tracker {
     }
 }
 
-/// Counts the keys at a revision. From 1.8 million on that is an estimate: the whole history would be read hundreds of times.
+/// Counts live keys in one pass and constant memory. Valid only if the last compaction has finished.
+///
+/// Up to the compacted revision, each live key has exactly one record. After it, version 1 creates a key and a
+/// tombstone deletes one.
+pub(super) struct Tally {
+    compacted: Revision,
+    created: u64,
+    deleted: u64,
+}
+
+impl Tally {
+    pub(super) fn new(compacted: Revision) -> Self {
+        Self { compacted, created: 0, deleted: 0 }
+    }
+
+    pub(super) fn note(&mut self, position: Position, deletion: bool, version: i64) {
+        let is_compacted = position.revision <= self.compacted;
+        if deletion {
+            // etcd keeps a tombstone at the compacted revision, but not the record that it deleted.
+            self.deleted += u64::from(!is_compacted);
+        } else {
+            self.created += u64::from(is_compacted || version == 1);
+        }
+    }
+
+    /// Returns `None` if the history deletes more keys than it creates.
+    pub(super) fn count(&self) -> Option<u64> {
+        self.created.checked_sub(self.deleted)
+    }
+}
+
+/// Counts the keys at a revision in several passes. Above 1.8 million it extrapolates, to limit the passes.
 pub(super) fn count<R: Read + Seek>(database: &mut Database<R>, at: Revision) -> Result<u64, DatabaseError> {
     count_with(Tracker::new(), database, at)
 }
@@ -258,6 +289,18 @@ impl<R: Read + Seek> Iterator for Latest<'_, R> {
 mod tests {
     use super::*;
     use std::collections::BTreeSet;
+
+    #[test]
+    fn a_tombstone_at_the_compacted_revision_deletes_nothing() {
+        let mut tally = Tally::new(Revision(5));
+        let mut note = |revision, deletion, version| {
+            tally.note(Position { revision: Revision(revision), change: 0 }, deletion, version);
+            tally.count()
+        };
+        let counts = [note(3, false, 2), note(5, true, 0), note(6, false, 3), note(7, false, 1), note(8, true, 0)];
+        assert_eq!(counts, [1, 1, 1, 2, 1].map(Some));
+        assert_eq!([note(9, true, 0), note(10, true, 0)], [Some(0), None]);
+    }
 
     /// More keys than may be remembered at once are read in parts, and none is lost or comes twice.
     #[test]
