@@ -11,6 +11,7 @@ mod frames;
 pub mod keys;
 pub mod lineage;
 pub mod old;
+mod page_cache;
 mod pipe;
 mod polite;
 mod rename;

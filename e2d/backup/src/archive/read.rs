@@ -7,6 +7,7 @@ use super::decode::{DecodeError, Proof, decode_by};
 use super::unnamed::{Lasts, Unnamed};
 use super::{Archive, Manifest, Part, SnapshotForm};
 use crate::keys::{DataKey, KeyError, Keys};
+use crate::page_cache;
 use crate::pipe::{self, CHUNK_BYTES, TaskWriter};
 use crate::polite::politely;
 use crate::room::Space;
@@ -225,8 +226,9 @@ fn unpack(
         let available_bytes = space.left_bytes;
         return Err(FetchError::NoSpace { path: folder.to_owned(), needed_bytes, available_bytes });
     }
-    // A copy for verification is deleted before it needs to reach the disk.
-    let unflushed = (!leaves_room).then_some(0..0);
+    // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in
+    // bursts that delay etcd's fsyncs.
+    let unflushed = (!leaves_room || !page_cache::can_hold(manifest.plain.size_bytes)).then_some(0..0);
     let mut file = BufWriter::with_capacity(CHUNK_BYTES, Considerate { file: unnamed.file(), kept_bytes, unflushed });
     let decoded =
         decode_by(stored, manifest, key, proof, &mut file).and_then(|()| file.flush().map_err(DecodeError::Plain));
@@ -244,7 +246,7 @@ fn unpack(
 struct Considerate<'a> {
     file: &'a mut File,
     kept_bytes: u64,
-    /// The bytes whose writeback has not started, if the file will be fsynced.
+    /// The bytes whose writeback has not started, if the file will reach the disk.
     unflushed: Option<Range<u64>>,
 }
 
