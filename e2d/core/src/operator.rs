@@ -3,9 +3,9 @@
 //! A request counts as evidence but waives no guarantee: an unsafe one is refused with a reason (S4, S5, S21). A hold
 //! does not block operator requests.
 
-pub mod upgrade;
-
+pub mod abandoned;
 pub mod resize;
+pub mod upgrade;
 
 use crate::action::Action;
 use crate::auth::AuthVeto;

@@ -113,7 +113,8 @@ pub(crate) fn proven(world: &World) -> Option<Release> {
 }
 
 /// Returns whether another member runs a different release, whose keyspace hash may not be comparable.
-pub(crate) fn is_mixed(world: &World) -> bool {
+#[must_use]
+pub fn is_mixed(world: &World) -> bool {
     select(world).is_some_and(|own| servers(world).any(|server| server.release != own))
 }
 

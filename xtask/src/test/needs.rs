@@ -50,7 +50,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[
             UPGRADES,
             ("e2d-etcd::", "v3_5::|restores::v3_4::|v3_4::data_of_a_newer_etcd"),
-            ("e2d::", "backups_of_older_etcds|an_upgraded_etcd"),
+            ("e2d::", "backups_of_older_etcds|an_upgraded_etcd|among_mixed_releases"),
             IN_PLACE,
             ("e2d-tests-etcd::", "data_of_a_newer_etcd"),
         ],

@@ -89,7 +89,11 @@ pub(super) fn show(
             view.reply.fixes = fix::list(&view.reply, Timestamp::now());
         }
         for fix in view.reply.fixes.iter_mut().filter(|fix| !fix.command.is_empty()) {
-            fix.command = args.append_to(&fix.command);
+            fix.command = if fix.command.contains(fix::ENV) {
+                fix.command.replace(fix::ENV, &args.append_to(fix::ENV))
+            } else {
+                args.append_to(&fix.command)
+            };
         }
         Ok::<_, Failure>(view)
     };

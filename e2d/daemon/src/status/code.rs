@@ -16,6 +16,8 @@ pub(crate) enum Code {
     EtcdNotServing,
     MemberUnsupervised,
     MembersMissing,
+    RestoreAbandoned,
+    CorruptAlarmStuck,
     DeltasStalled,
     StoreUnknown,
     CertificateExpiring,

@@ -7,6 +7,9 @@ use crate::admin::v1::{Fix, Recovery, StatusReply};
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
+/// The e2d command inside a fix that runs etcdctl.
+pub(crate) const ENV: &str = "e2d env";
+
 /// Lists a fix for each condition that does not clear automatically, the most severe first.
 pub(crate) fn list(reply: &StatusReply, now: Timestamp) -> Vec<Fix> {
     let problems = health::problems(reply, now).into_iter().map(|problem| problem.reason);
@@ -30,6 +33,10 @@ fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
 fn command(operation: Operation, reply: &StatusReply) -> Option<(&'static str, String)> {
     Some(match operation {
         Operation::Recover => recover(reply.recovery.as_ref()?),
+        Operation::RetryRestore => (
+            "on each such node, to quarantine its data and restore the backup; writes that only it has are discarded",
+            "e2d recover --yes --no-wait".into(),
+        ),
         Operation::TakeOver => ("if e2d cannot be started on the leader's node", "e2d take-over".into()),
         Operation::Remove => {
             let member = reply.members.iter().find(|member| State::of(member, reply) == State::Unreachable)?;
@@ -40,6 +47,10 @@ fn command(operation: Operation, reply: &StatusReply) -> Option<(&'static str, S
         }
         Operation::Undrain => ("to let this node join again", "e2d drain --undo --yes".into()),
         Operation::Abort => ("to roll back instead of fixing the new etcd", "e2d upgrade --abort --yes".into()),
+        Operation::Disarm => (
+            "only after you compare `etcdctl endpoint hashkv --cluster` and remove any diverged member",
+            format!("eval \"$({ENV})\" && etcdctl alarm disarm"),
+        ),
         Operation::Resume => ("to restart the cluster", "e2d resume".into()),
         Operation::Release => ("to re-enable automatic actions", "e2d release".into()),
         Operation::Import => ("if the cluster that wrote the backups no longer exists", "e2d snapshot import".into()),

@@ -131,7 +131,14 @@ fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
     let ec2 = cloud::waits(world).into_iter().chain(unhealthy).map(|(code, message)| wait("ec2", code, message));
     let own = lifecycle::delay(world).map(|delay| wait("termination", delay.code(), delay.to_string()));
     let halted = halted_upgrade(world).map(|message| wait("upgrade", Code::UpgradeHalted, message));
-    planned.chain(ec2).chain(own).chain(halted).collect()
+    let abandoned = operator::abandoned::find(world)
+        .map(|why| (format!("restore: {why}"), condition(super::code::Code::RestoreAbandoned, why.to_string())));
+    let stuck = (world.etcd.accord.alarm && world.status().is_some() && upgrade::is_mixed(world)).then(|| {
+        let why = "e2d cannot disarm the CORRUPT alarm: keyspace hashes of different etcd releases are not comparable";
+        (format!("alarm: {why}"), condition(super::code::Code::CorruptAlarmStuck, why.to_owned()))
+    });
+    // The first wait is reported as the cause of an outage.
+    abandoned.into_iter().chain(planned).chain(ec2).chain(own).chain(halted).chain(stuck).collect()
 }
 
 /// The plan reports a halted upgrade only while etcd serves, which it does not on the node where the upgrade failed.

@@ -1,6 +1,6 @@
 //! How the condition behind each reason code ends (S21). A code that is missing here does not compile.
 
-use Operation::{Abort, Import, Recover, Release, Remove, Resume, TakeOver, Undrain};
+use Operation::{Abort, Disarm, Import, Recover, Release, Remove, Resume, RetryRestore, TakeOver, Undrain};
 use Remedy::{Automatic, Command, External, NotInStatus};
 
 /// How a condition ends.
@@ -20,6 +20,7 @@ pub(super) enum Remedy {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Operation {
     Recover,
+    RetryRestore,
     TakeOver,
     Remove,
     Resume,
@@ -27,6 +28,7 @@ pub(super) enum Operation {
     Import,
     Undrain,
     Abort,
+    Disarm,
 }
 
 /// Returns `None` for a code of a newer daemon.
@@ -120,6 +122,8 @@ remedies! { of_health, super::code::Code;
     SocketAccessDenied => External("run this command as root or as the daemon's user"),
     StoreUnknown => External("pass the daemon's --config"),
     MembersMissing => External("start a replacement node, unless one is already joining"),
+    CorruptAlarmStuck => Command(Disarm, "run the same etcd release on every member"),
+    RestoreAbandoned => Command(RetryRestore, "start the missing nodes, or empty ones"),
     CertificateExpiring CertificateExpired =>
         External("renew the certificate with `e2d pki renew`, where its CA key is"),
     RequestSuperseded PeerUnreachable PeerTooOld RequestTimedOut ClientCertificateMissing ConfigWarning =>

@@ -76,6 +76,8 @@ fn a_torn_database_is_restored_by_the_printed_command() -> Result<()> {
 
 mod slow {
     use super::*;
+    use etcd_client::{AlarmAction, AlarmOptions, AlarmType};
+    use std::os::unix::fs::PermissionsExt as _;
 
     /// S3 S6
     #[test]
@@ -182,6 +184,67 @@ mod slow {
         assert_serves(&cluster, 2)?;
         assert_eq!(cluster.etcdctl(0, &["get", "later", "--print-value-only"])?, "kept\n");
         cluster.passed(&gate())
+    }
+
+    /// S16 S21
+    #[test]
+    fn an_abandoned_restore_is_retried_on_an_old_disk_by_the_printed_command() -> Result<()> {
+        let mut cluster = cluster("abandoned", 1)?;
+        cluster.stop(0)?;
+        let (data, old) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("old"));
+        fs_err::rename(&data, &old)?;
+
+        // An empty node claims epoch 2, cannot restore, and is lost.
+        let real = cluster.programs().join("etcdutl");
+        let tool = cluster.own_programs()?.join("etcdutl");
+        cluster.replace("etcd", EtcdVersion::V3_6)?;
+        fs_err::write(&tool, format!("#!/bin/sh\n[ \"$1\" = version ] && exec '{real}' version\nexit 1\n"))?;
+        fs_err::set_permissions(&tool, std::fs::Permissions::from_mode(0o755))?;
+        cluster.start(0)?;
+        cluster.until(0, "the claim", |status| status["lineage"]["epoch"] == 2)?;
+        cluster.stop(0)?;
+        cluster.install(EtcdVersion::V3_6)?;
+        fs_err::remove_dir_all(&data)?;
+
+        fs_err::rename(&old, &data)?;
+        cluster.start(0)?;
+        cluster.health(0, "unavailable: EpochForming")?;
+        ensure!(cluster.refuses(0, 1, &["recover", "--yes"])?.contains("EpochForming"));
+        let status = cluster.health(0, "unavailable: RestoreAbandoned")?;
+        ensure!(status.contains("has 0 of the 1 nodes that it needs"), "{status}");
+        ensure!(cluster.say(0, &["recover"])?.contains("would quarantine this node's older data"));
+        assert_eq!(cluster.status(0)?["phase"], "member");
+
+        cluster.run_fix(0, "e2d recover --yes --no-wait")?;
+        assert_serves(&cluster, 3)?;
+        assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
+        cluster.passed(&gate())
+    }
+
+    /// S21
+    #[test]
+    fn a_corrupt_alarm_among_mixed_releases_is_disarmed_by_the_printed_command() -> Result<()> {
+        let mut cluster = seeded(Cluster::new("mixed-alarm", EtcdVersion::V3_5, 3)?)?;
+        cluster.stop(2)?;
+        cluster.install(EtcdVersion::V3_6)?;
+        cluster.start(2)?;
+        cluster.serves(2)?;
+        assert!(cluster.status(2)?["etcd_version"].as_str().is_some_and(|version| version.starts_with("3.6")));
+
+        tokio::runtime::Runtime::new()?.block_on(async {
+            let mut etcd = etcd_client::Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+            let mut options = AlarmOptions::new();
+            options.with_member(etcd.member_list().await?.members()[0].id());
+            etcd.alarm(AlarmAction::Activate, AlarmType::Corrupt, Some(options)).await
+        })?;
+        let leader = cluster.leader()?;
+        cluster.health(leader, "unavailable: CorruptAlarm")?;
+        ensure!(cluster.etcdctl(0, &["put", "after", ""]).is_err(), "the alarm does not block writes");
+        cluster.run_fix((leader + 1) % 3, "eval ")?;
+        cluster.etcdctl(leader, &["put", "after", ""])?;
+        cluster.until(leader, "the alarm to clear", |status| !is_waiting(status, "CorruptAlarmStuck"))?;
+        assert_serves(&cluster, 1)?;
+        cluster.passed(&gate().allow("CorruptAlarm", "the test raised it"))
     }
 
     #[test]

@@ -192,7 +192,7 @@ impl Cluster {
             Ok(fixes.find(|line| line.trim_start().starts_with(prefix)).context(text.clone())?.to_owned())
         })?;
         let binary = std::path::PathBuf::from(e2d().get_program());
-        let path = binary.parent().context("the binary has no directory")?;
+        let path = std::env::join_paths([binary.parent().context("the binary has no directory")?, self.etcd.as_ref()])?;
         let output = Command::new("/bin/sh").args(["-c", &command]).env_clear().env("PATH", path).output()?;
         ensure!(output.status.success(), "{command}: {}", String::from_utf8_lossy(&output.stderr));
         Ok(String::from_utf8(output.stdout)?)

@@ -15,6 +15,7 @@ use e2d_core::action::{Action, Kind};
 use e2d_core::id::MemberId;
 use e2d_core::lineage::LineageState;
 use e2d_core::observe::{Hold, World};
+use e2d_core::operator::abandoned::{self, Abandoned};
 use e2d_core::operator::{self, Refused, Will};
 use e2d_core::plan::{TRACKS, Track};
 use e2d_core::reason::Reason;
@@ -58,8 +59,17 @@ struct Waiting {
     asked: Moment,
 }
 
-fn track(order: &Order) -> Track {
-    if matches!(order, Order::Save) { Track::Backup } else { Track::Members }
+fn track(world: &World, order: &Order) -> Track {
+    match order {
+        Order::Save => Track::Backup,
+        _ if abandoned_restore(world, order).is_some() => Track::Node,
+        _ => Track::Members,
+    }
+}
+
+/// Returns the abandoned restore that a recovery would retry. That changes only this node's state.
+fn abandoned_restore(world: &World, order: &Order) -> Option<Abandoned> {
+    matches!(order, Order::End { will: Will::Recover, .. }).then(|| abandoned::find(world))?
 }
 
 fn denial(refused: &Refused) -> Denial {
@@ -97,12 +107,17 @@ fn describe(request: &Request) -> String {
 }
 
 /// Builds the reply to a successful action, or to a dry run.
-fn done(action: &Action, is_done: bool) -> Answer {
+fn done(world: &World, action: &Action, is_done: bool) -> Answer {
     match action {
         Action::Remove(evidence) => Answer::Removal { removed: is_done, because: evidence.because().to_owned() },
         Action::WriteLineage { lineage, .. } => {
             Answer::Ended { ordered: is_done, what: action.to_string(), seq: lineage.seq }
         }
+        Action::Remember(_) => Answer::Ended {
+            ordered: is_done,
+            what: "quarantine this node's older data, and retry the restore from the backup store".to_owned(),
+            seq: world.lineage().map_or(0, |lineage| lineage.seq),
+        },
         other => Answer::Removal { removed: is_done, because: other.to_string() },
     }
 }
@@ -239,7 +254,8 @@ impl Reconciler {
     /// Starts the next eligible request on each idle track.
     pub(super) fn start_requests(&mut self) {
         for on in TRACKS.into_iter().filter(|on| self.is_idle(*on)).collect::<Vec<_>>() {
-            let is_due = |waiting: &Waiting| track(&waiting.request.order) == on && !self.awaits_poll(waiting);
+            let is_due =
+                |waiting: &Waiting| track(&self.world, &waiting.request.order) == on && !self.awaits_poll(waiting);
             let turn = self.requests.waiting.iter().position(is_due);
             if let Some(waiting) = turn.and_then(|turn| self.requests.waiting.remove(turn)) {
                 self.start_request(on, waiting);
@@ -273,7 +289,10 @@ impl Reconciler {
             &Order::Upgrade { change, dry_run } => return self.start_upgrade(track, waiting, change, dry_run),
             Order::Remove { member, .. } => operator::remove(&self.world, *member, &request.by).map(Action::Remove),
             Order::Defragment(member) => operator::defragment(&self.world, *member),
-            Order::End { will, lost, .. } => operator::end(&self.world, *will, lost, &request.by),
+            Order::End { will, lost, .. } => match abandoned_restore(&self.world, &request.order) {
+                Some(restore) => abandoned::release(&self.world, restore, &request.by),
+                None => operator::end(&self.world, *will, lost, &request.by),
+            },
             _ => operator::archive(&self.world).map(|()| Action::Archive),
         };
         match validated {
@@ -296,11 +315,12 @@ impl Reconciler {
             }
             Err(refused) => self.reply(waiting.request, Err(denial(&refused))),
             Ok(action) if matches!(request.order, Order::End { dry_run: true, .. }) => {
-                let _ = waiting.request.answer.send(Ok(done(&action, false)));
+                let _ = waiting.request.answer.send(Ok(done(&self.world, &action, false)));
             }
             Ok(action) => {
                 tracing::info!(act = %action, by = request.by, "starting requested action");
-                self.requests.current[track as usize] = Some((waiting, resized.unwrap_or_else(|| done(&action, true))));
+                self.requests.current[track as usize] =
+                    Some((waiting, resized.unwrap_or_else(|| done(&self.world, &action, true))));
                 self.begin(track, "operator", action);
             }
         }
