@@ -83,6 +83,20 @@ pub enum Refused {
     /// A precondition of a resize or drain.
     #[error(transparent)]
     Resize(#[from] crate::resize::Refusal),
+    /// The local data does not block an abandoned restore.
+    #[error("this node does not report RestoreAbandoned, so its data stays; see `e2d status`")]
+    NotAbandoned,
+    /// The backup that would replace the local data may not be restorable.
+    #[error(
+        "snapshot {snapshot} is not verified, or its deltas do not reach revision {revision}; run `e2d \
+                 snapshot verify`, or choose another backup with `e2d restore --cluster`"
+    )]
+    Unrestorable {
+        /// The snapshot.
+        snapshot: ArchiveId,
+        /// The revision to restore.
+        revision: Revision,
+    },
 }
 
 impl Refused {
@@ -97,10 +111,11 @@ impl Refused {
             Self::NoStore => Code::StoreNotConfigured,
             Self::NotCurrent => Code::LineageMismatch,
             Self::NotLooked => Code::StorePending,
-            Self::Serves => Code::RecoveryNotNeeded,
+            Self::Serves | Self::NotAbandoned => Code::RecoveryNotNeeded,
             Self::NoQuorum => Code::QuorumLost,
             Self::Stands { state, .. } => state.code(),
             Self::NoArchive(_) => Code::SnapshotNotFound,
+            Self::Unrestorable { .. } => Code::NoSnapshot,
             Self::Missing(_) | Self::Unreached(_) => Code::MemberLossUnconfirmed,
             Self::Unsafe(reason) => reason.code(),
             Self::Resize(refusal) => refusal.code(),

@@ -9,10 +9,12 @@ use crate::id::Epoch;
 use crate::lineage::Source;
 use crate::memory::{Phase, State};
 use crate::observe::World;
-use crate::plan::fence;
-use crate::query::{candidates, restore_point};
+use crate::plan::{claim, fence};
+use crate::query::{candidates, restore_point, store};
+use crate::quorum;
 use crate::reason::Reason;
 use crate::verdict::Verdict;
+use crate::word::Word;
 use std::fmt;
 
 /// A stalled restore that too few nodes can retry.
@@ -37,29 +39,54 @@ impl fmt::Display for Abandoned {
     }
 }
 
+impl Abandoned {
+    /// Describes [`release`], with the data that it gives up.
+    #[must_use]
+    pub fn consequence(&self) -> String {
+        let Self { source: Source { epoch, revision, .. }, own_epoch, .. } = self;
+        format!(
+            "quarantine this node's data of epoch {own_epoch}, and restore the backup of epoch {epoch} at revision \
+             {revision}, which lacks any later writes on this disk"
+        )
+    }
+}
+
 /// Returns `None` while other nodes can still finish or retry the restore, or this node has no older data.
 #[must_use]
 pub fn find(world: &World) -> Option<Abandoned> {
     let Verdict::Wait(Reason::NewerEpochForms(epoch)) = fence::consider(world) else { return None };
     let (lineage, place) = (world.lineage()?, world.state.place?);
-    let source = lineage.claim.source?;
+    let source = claim::requested_source(lineage).or(lineage.claim.source)?;
+    let can_restore = |peer: &Word| peer.is_free() || peer.holds(lineage.lineage, epoch);
+    let initial_members = world.words().filter(|(node, peer)| lineage.founder(*node).is_some() && can_restore(peer));
+    if quorum::reached(initial_members.count(), lineage.claim.founders.len())
+        || world.visible().any(|(_, peer)| peer.word.is_none())
+        || !claim::is_stalled(world, lineage)
+        || world.state.phase == Phase::Abandoned
+    {
+        return None;
+    }
+    let available = candidates::choose(world, can_restore).len();
     let needed = candidates::needed_for_restore(world, lineage);
-    let available = world.words().filter(|(_, peer)| peer.is_free() || peer.holds(lineage.lineage, epoch)).count();
-    let is_stalled = world.now.since(world.lineage_since) >= world.policy.claim_patience;
-    let is_blocked = is_stalled && available < needed && world.state.phase != Phase::Abandoned;
-    is_blocked.then_some(Abandoned { epoch, source, own_epoch: place.epoch, available, needed })
+    (available < needed).then_some(Abandoned { epoch, source, own_epoch: place.epoch, available, needed })
 }
 
 /// Plans to quarantine the local data, so that this node can retry the restore. Refuses unless a fresh read of the
-/// store shows the backup, because the local data could otherwise be the only copy.
-pub fn release(world: &World, abandoned: Abandoned, by: &str) -> Result<Action, Refused> {
-    let Abandoned { epoch, source, own_epoch, .. } = abandoned;
-    let is_fresh = world.store.as_ref().is_some_and(|seen| world.now.since(seen.at) <= MAX_READ_AGE);
-    let stored = world.stored().filter(|(stored, _)| is_fresh && stored.epoch == epoch);
-    let (lineage, _) = stored.ok_or(Refused::NotLooked)?;
-    let archive = restore_point::undamaged(world, lineage, source).map_err(Refused::Unsafe)?.archive;
-    if !world.store_view().is_some_and(|view| view.archives.iter().any(|seen| seen.id == archive)) {
-        return Err(Refused::NoArchive(archive));
+/// store shows that the backup is restorable, because the local data could otherwise be the only copy.
+pub fn release(world: &World, by: &str) -> Result<Action, Refused> {
+    let Abandoned { epoch, source, own_epoch, .. } = find(world).ok_or(Refused::NotAbandoned)?;
+    let (lineage, _) = world.stored().ok_or_else(|| Refused::Unsafe(store::wait_reason(world)))?;
+    if lineage.epoch != epoch || world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > MAX_READ_AGE) {
+        return Err(Refused::NotLooked);
+    }
+    let source = restore_point::undamaged(world, lineage, source).map_err(Refused::Unsafe)?;
+    let mut archives = world.store_view().into_iter().flat_map(|view| &view.archives);
+    let archive = archives.find(|seen| seen.id == source.archive).ok_or(Refused::NoArchive(source.archive))?;
+    if !archive.verified || archive.reaches < source.revision {
+        return Err(Refused::Unrestorable { snapshot: source.archive, revision: source.revision });
+    }
+    if let Some(veto) = restore_point::auth_veto(world, source) {
+        return Err(Refused::Unsafe(veto));
     }
     let by: String = by.chars().take(MAX_BY).collect();
     let because = format!("local data of epoch {own_epoch} blocks the restore into epoch {epoch}; requested by {by}");

@@ -6,7 +6,7 @@
 use crate::action::{Action, Kind};
 use crate::ending::Next;
 use crate::id::Nonce;
-use crate::lineage::{Claim, ClaimKind, Lineage, LineageState};
+use crate::lineage::{Claim, ClaimKind, Lineage, LineageState, Source};
 use crate::observe::{DataDir, Process, World};
 use crate::query::{candidates, health, node_state, nonces, restore_point, store};
 use crate::reason::Reason;
@@ -14,6 +14,7 @@ use crate::step::stagger;
 use crate::time::Moment;
 use crate::verdict::Verdict;
 use crate::word::{EtcdWord, Word};
+use std::time::Duration;
 
 /// Returns when any initial member last made progress.
 fn progress(world: &World, lineage: &Lineage) -> Moment {
@@ -35,6 +36,24 @@ fn is_long(world: &World, lineage: &Lineage) -> bool {
     world.words().chain(me).any(|(node, word)| lineage.founder(node).is_some() && is_at_it(word))
 }
 
+/// Returns how long the claim may go without progress.
+fn patience(world: &World, lineage: &Lineage) -> Duration {
+    if is_long(world, lineage) { health::SLOW_STEP_TIMEOUT } else { world.policy.claim_patience }
+}
+
+/// Returns whether the claim has made no progress for long enough to be replaced.
+pub(crate) fn is_stalled(world: &World, lineage: &Lineage) -> bool {
+    world.now.since(progress(world, lineage)) >= patience(world, lineage)
+}
+
+/// Returns the backup that an operator has requested instead of the claim's.
+pub(crate) fn requested_source(lineage: &Lineage) -> Option<Source> {
+    lineage.ending.as_ref().and_then(|ending| match ending.next {
+        Next::Restore(source) if lineage.claim.source != Some(source) => Some(source),
+        _ => None,
+    })
+}
+
 /// Considers replacing a stuck claim.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
@@ -44,11 +63,7 @@ pub fn consider(world: &World) -> Verdict {
     }
     let idle = world.now.since(progress(world, lineage));
     let failing = world.words().find(|(_, word)| word.failed == Some(lineage.claim.nonce)).map(|(node, _)| node);
-    // An operator may have requested a different snapshot.
-    let ordered = lineage.ending.as_ref().and_then(|ending| match ending.next {
-        Next::Restore(source) if lineage.claim.source != Some(source) => Some(source),
-        _ => None,
-    });
+    let ordered = requested_source(lineage);
     let source = ordered.or(lineage.claim.source).map(|source| restore_point::undamaged(world, lineage, source));
     let source = match source.transpose() {
         // Data that was restored before the damage is still good.
@@ -61,7 +76,7 @@ pub fn consider(world: &World) -> Verdict {
     }
     let has_new_source = source != lineage.claim.source;
     let failed = failing.is_some() || has_new_source;
-    let patience = if is_long(world, lineage) { health::SLOW_STEP_TIMEOUT } else { world.policy.claim_patience };
+    let patience = patience(world, lineage);
     let founds = world.node().is_some_and(|me| lineage.founder(me).is_some());
     if idle < patience && !failed {
         return if founds {

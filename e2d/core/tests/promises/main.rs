@@ -3,6 +3,7 @@
 //! A world is generated from a list of small numbers (see [`choices`]): a realistic situation, often with added noise.
 //! [`reach`] checks that every kind of action occurs. A failing world shrinks to the simplest one.
 
+mod abandoned;
 #[cfg(test)]
 mod backups;
 #[cfg(test)]

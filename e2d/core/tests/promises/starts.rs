@@ -6,10 +6,10 @@ use crate::worlds::{self, ago, lineage, member_word, node};
 use e2d_core::action::{Action, Launch, Refusal, StopReason};
 use e2d_core::id::{Epoch, LineageId, NodeId};
 use e2d_core::interview::{self, Finding, Testimony};
-use e2d_core::lineage::{ClaimKind, Lineage, LineageState, Source};
+use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
 use e2d_core::memory::Phase;
 use e2d_core::observe::{DataDir, ExitCause, Gate, Process, World};
-use e2d_core::operator::{self, abandoned};
+use e2d_core::operator;
 use e2d_core::plan;
 use e2d_core::word::{EtcdWord, Word};
 use proptest::prelude::*;
@@ -291,41 +291,6 @@ fn a_newer_epoch_fences_an_older_disk() {
     world.remembered(*state);
     let Some(Action::Quarantine(evidence)) = plan::plan(&world).node else { panic!("it is set aside") };
     assert!(evidence.because().contains("epoch 2 is live"), "{evidence}");
-}
-
-/// S16 S21
-#[test]
-fn old_data_is_released_for_an_abandoned_restore_only_if_its_backup_exists() {
-    let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let (mut world, archive) = (worlds::leader(&old), worlds::archive(&old, 7, node(1), true));
-    let mut forming = Lineage { seq: 9, ..lineage(3, 2, LineageState::Forming, ClaimKind::Restore) };
-    forming.claim.source =
-        Some(Source { archive: archive.id, epoch: archive.epoch, revision: archive.revision, bump: 1 });
-    world.recall.lineage = Some(forming.clone());
-    worlds::see_store(&mut world, Some(&forming), vec![]);
-    world.exited(Process::Absent);
-    world.lineage_since = world.now;
-    assert_eq!(abandoned::find(&world), None, "the restore has just started");
-
-    world.lineage_since = ago(30_000);
-    let restore = abandoned::find(&world).unwrap();
-    assert!(restore.to_string().contains("has 0 of the 2 nodes"), "{restore}");
-    assert_eq!(abandoned::release(&world, restore, "root"), Err(operator::Refused::NoArchive(archive.id)));
-    worlds::see_store(&mut world, Some(&forming), vec![archive]);
-    let mut stale = world.clone();
-    stale.store.as_mut().unwrap().at = ago(6_000);
-    assert_eq!(abandoned::release(&stale, restore, "root"), Err(operator::Refused::NotLooked));
-
-    let mut with_empty_peers = world.clone();
-    for peer in with_empty_peers.peers.values_mut().filter_map(|peer| peer.word.as_mut()) {
-        (peer.phase, peer.has_data) = (Phase::Empty, false);
-    }
-    assert_eq!(abandoned::find(&with_empty_peers), None, "they retry the restore");
-
-    let Ok(Action::Remember(state)) = abandoned::release(&world, restore, "root") else { panic!("refused") };
-    world.remembered(*state);
-    assert_eq!(abandoned::find(&world), None);
-    assert!(matches!(plan::plan(&world).node, Some(Action::Quarantine(_))));
 }
 
 /// S22: nothing is started on the data of a newer etcd, and nothing of it is touched; an etcd that runs on it already is

@@ -46,6 +46,11 @@ pub enum Order {
         /// Pause despite a dangerous lifecycle rule.
         force: bool,
     },
+    /// Quarantine this node's older data, and retry an abandoned restore.
+    Quarantine {
+        /// Only validate the request.
+        dry_run: bool,
+    },
     /// Change the etcd version.
     Upgrade {
         /// The change.

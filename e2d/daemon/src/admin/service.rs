@@ -120,12 +120,12 @@ impl From<observe::Hold> for v1::Hold {
     }
 }
 
-/// Parses the cluster-wide operation of a request.
-fn will(request: &v1::EndRequest) -> Result<Will, Box<Status>> {
+/// Parses a cluster-wide request.
+fn end_order(request: &v1::EndRequest) -> Result<Order, Box<Status>> {
     let bad = |what: String| Box::new(invalid(what));
-    Ok(match request.will() {
+    let will = match request.will() {
         v1::end_request::Will::Unspecified => {
-            return Err(bad("will: must be one of pause, resume, recover, restore".to_owned()));
+            return Err(bad("will: must be one of pause, resume, recover, restore, quarantine".to_owned()));
         }
         v1::end_request::Will::Pause => Will::Pause,
         v1::end_request::Will::Resume => Will::Resume,
@@ -134,7 +134,11 @@ fn will(request: &v1::EndRequest) -> Result<Will, Box<Status>> {
             archive: ArchiveId(request.archive.parse().map_err(|error| bad(format!("archive: {error}")))?),
             revision: (request.revision > 0).then_some(Revision(request.revision)),
         },
-    })
+        v1::end_request::Will::Quarantine => return Ok(Order::Quarantine { dry_run: request.dry_run }),
+    };
+    let lost = request.lost.iter().map(|member| member.parse()).collect::<Result<Vec<MemberId>, _>>();
+    let lost = lost.map_err(|error| bad(format!("lost: {error}")))?;
+    Ok(Order::End { will, lost, dry_run: request.dry_run, force: request.force })
 }
 
 fn mismatched_reply() -> Status {
@@ -280,11 +284,8 @@ impl v1::admin_server::Admin for Desk {
     }
 
     async fn end(&self, call: tonic::Request<v1::EndRequest>) -> Result<Response<v1::EndReply>, Status> {
-        let request = call.get_ref();
-        let will = will(request).map_err(|refused| *refused)?;
-        let lost = request.lost.iter().map(|member| member.parse()).collect::<Result<Vec<MemberId>, _>>();
-        let lost = lost.map_err(|error| invalid(format!("lost: {error}")))?;
-        match self.order(&call, Order::End { will, lost, dry_run: request.dry_run, force: request.force }).await? {
+        let order = end_order(call.get_ref()).map_err(|refused| *refused)?;
+        match self.order(&call, order).await? {
             Answer::Ended { ordered, what, seq } => Ok(Response::new(v1::EndReply { ordered, what, seq })),
             _ => Err(mismatched_reply()),
         }

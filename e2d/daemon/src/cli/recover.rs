@@ -22,6 +22,10 @@ pub struct RecoverArgs {
     /// Declare this member ID permanently lost (repeatable). Not needed if e2d has confirmed the loss
     #[arg(long, value_name = "MEMBER")]
     pub lost: Vec<MemberId>,
+    /// Quarantine this node's older data and restore the backup, even if the data is more recent (for RestoreAbandoned)
+    #[expect(clippy::doc_markdown, reason = "backticks would appear in the help")]
+    #[arg(long, conflicts_with = "lost")]
+    pub quarantine: bool,
     /// Recover the cluster instead of doing a dry run
     #[arg(long)]
     pub yes: bool,
@@ -34,7 +38,8 @@ impl RecoverArgs {
     /// Lists the surviving data, then recovers the cluster or does a dry run.
     pub fn carry_out(&self) -> Result<(), Failure> {
         let lost = self.lost.iter().map(ToString::to_string).collect();
-        let request = EndRequest { will: Will::Recover.into(), lost, dry_run: !self.yes, ..EndRequest::default() };
+        let will = if self.quarantine { Will::Quarantine } else { Will::Recover };
+        let request = EndRequest { will: will.into(), lost, dry_run: !self.yes, ..EndRequest::default() };
         cluster_request::run(&self.site, request, &self.watching, |status| {
             for line in survivors(status) {
                 note(&line);

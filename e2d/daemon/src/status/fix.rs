@@ -34,8 +34,8 @@ fn command(operation: Operation, reply: &StatusReply) -> Option<(&'static str, S
     Some(match operation {
         Operation::Recover => recover(reply.recovery.as_ref()?),
         Operation::RetryRestore => (
-            "on each such node, to quarantine its data and restore the backup; writes that only it has are discarded",
-            "e2d recover --yes --no-wait".into(),
+            "if the missing nodes are lost, on every node that still reports this; the restore lacks any later writes",
+            "e2d recover --quarantine --yes --no-wait".into(),
         ),
         Operation::TakeOver => ("if e2d cannot be started on the leader's node", "e2d take-over".into()),
         Operation::Remove => {
@@ -48,7 +48,7 @@ fn command(operation: Operation, reply: &StatusReply) -> Option<(&'static str, S
         Operation::Undrain => ("to let this node join again", "e2d drain --undo --yes".into()),
         Operation::Abort => ("to roll back instead of fixing the new etcd", "e2d upgrade --abort --yes".into()),
         Operation::Disarm => (
-            "only after you compare `etcdctl endpoint hashkv --cluster` and remove any diverged member",
+            "only if `etcdctl endpoint hashkv --cluster` matches among members on the same release",
             format!("eval \"$({ENV})\" && etcdctl alarm disarm"),
         ),
         Operation::Resume => ("to restart the cluster", "e2d resume".into()),

@@ -188,36 +188,46 @@ mod slow {
 
     /// S16 S21
     #[test]
-    fn an_abandoned_restore_is_retried_on_an_old_disk_by_the_printed_command() -> Result<()> {
-        let mut cluster = cluster("abandoned", 1)?;
-        cluster.stop(0)?;
-        let (data, old) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("old"));
-        fs_err::rename(&data, &old)?;
+    fn an_abandoned_restore_is_retried_on_old_disks_by_the_printed_command() -> Result<()> {
+        let mut cluster = cluster("abandoned", 3)?;
+        let disks: Vec<_> = (0..3).map(|n| (cluster.data_dir(n), cluster.data_dir(n).with_extension("old"))).collect();
+        (0..3).try_for_each(|n| cluster.kill(n))?;
+        disks.iter().try_for_each(|(data, old)| fs_err::rename(data, old))?;
 
-        // An empty node claims epoch 2, cannot restore, and is lost.
+        // Empty nodes claim epoch 2, cannot restore, and are lost.
         let real = cluster.programs().join("etcdutl");
         let tool = cluster.own_programs()?.join("etcdutl");
         cluster.replace("etcd", EtcdVersion::V3_6)?;
         fs_err::write(&tool, format!("#!/bin/sh\n[ \"$1\" = version ] && exec '{real}' version\nexit 1\n"))?;
         fs_err::set_permissions(&tool, std::fs::Permissions::from_mode(0o755))?;
-        cluster.start(0)?;
+        (0..3).try_for_each(|n| cluster.start(n))?;
         cluster.until(0, "the claim", |status| status["lineage"]["epoch"] == 2)?;
-        cluster.stop(0)?;
+        (0..3).try_for_each(|n| cluster.stop(n).map(drop))?;
         cluster.install(EtcdVersion::V3_6)?;
-        fs_err::remove_dir_all(&data)?;
+        disks
+            .iter()
+            .try_for_each(|(data, old)| fs_err::remove_dir_all(data).and_then(|()| fs_err::rename(old, data)))?;
 
-        fs_err::rename(&old, &data)?;
-        cluster.start(0)?;
+        (0..3).try_for_each(|n| cluster.start(n))?;
         cluster.health(0, "unavailable: EpochForming")?;
+        ensure!(cluster.refuses(0, 1, &["recover", "--quarantine", "--yes"])?.contains("RecoveryNotNeeded"));
+        cluster.health(0, "unavailable: RestoreAbandoned")?;
         ensure!(cluster.refuses(0, 1, &["recover", "--yes"])?.contains("EpochForming"));
-        let status = cluster.health(0, "unavailable: RestoreAbandoned")?;
-        ensure!(status.contains("has 0 of the 1 nodes that it needs"), "{status}");
-        ensure!(cluster.say(0, &["recover"])?.contains("would quarantine this node's older data"));
+        let dry_run = cluster.say(0, &["recover", "--quarantine"])?;
+        ensure!(dry_run.contains("would quarantine this node's data of epoch 1"), "{dry_run}");
         assert_eq!(cluster.status(0)?["phase"], "member");
 
-        cluster.run_fix(0, "e2d recover --yes --no-wait")?;
+        for n in 0..2 {
+            let expected = format!("has {n} of the 2 nodes that it needs");
+            cluster.until(n, &expected, |status| status["waiting"].to_string().contains(&expected))?;
+            cluster.run_fix(n, "e2d recover --quarantine --yes --no-wait")?;
+        }
+        // The third node follows once the epoch is live.
+        for n in 0..3 {
+            cluster.serves(n)?;
+            assert_eq!(cluster.log(n)?.matches("quarantined etcd data").count(), 1);
+        }
         assert_serves(&cluster, 3)?;
-        assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
         cluster.passed(&gate())
     }
 

@@ -15,8 +15,7 @@ use e2d_core::action::{Action, Kind};
 use e2d_core::id::MemberId;
 use e2d_core::lineage::LineageState;
 use e2d_core::observe::{Hold, World};
-use e2d_core::operator::abandoned::{self, Abandoned};
-use e2d_core::operator::{self, Refused, Will};
+use e2d_core::operator::{self, Refused, Will, abandoned};
 use e2d_core::plan::{TRACKS, Track};
 use e2d_core::reason::Reason;
 use e2d_core::time::Moment;
@@ -59,17 +58,20 @@ struct Waiting {
     asked: Moment,
 }
 
-fn track(world: &World, order: &Order) -> Track {
+fn track(order: &Order) -> Track {
     match order {
         Order::Save => Track::Backup,
-        _ if abandoned_restore(world, order).is_some() => Track::Node,
+        Order::Quarantine { .. } => Track::Node,
         _ => Track::Members,
     }
 }
 
-/// Returns the abandoned restore that a recovery would retry. That changes only this node's state.
-fn abandoned_restore(world: &World, order: &Order) -> Option<Abandoned> {
-    matches!(order, Order::End { will: Will::Recover, .. }).then(|| abandoned::find(world))?
+/// Returns whether a request is validated against a poll of the store that started after its arrival.
+fn needs_store(order: &Order) -> bool {
+    matches!(
+        order,
+        Order::End { .. } | Order::Quarantine { .. } | Order::Resize { .. } | Order::Upgrade { .. } | Order::Save
+    )
 }
 
 fn denial(refused: &Refused) -> Denial {
@@ -96,6 +98,7 @@ fn describe(request: &Request) -> String {
         Order::Defragment(member) => format!("defragment member {member}"),
         Order::Resize { change, .. } => change.to_string(),
         Order::Save => "take and verify a snapshot".to_owned(),
+        Order::Quarantine { .. } => "quarantine this node's older data to retry the restore".to_owned(),
         Order::End { will, .. } => match will {
             Will::Pause => "pause the cluster".to_owned(),
             Will::Resume => "resume the cluster".to_owned(),
@@ -107,17 +110,12 @@ fn describe(request: &Request) -> String {
 }
 
 /// Builds the reply to a successful action, or to a dry run.
-fn done(world: &World, action: &Action, is_done: bool) -> Answer {
+fn done(action: &Action, is_done: bool) -> Answer {
     match action {
         Action::Remove(evidence) => Answer::Removal { removed: is_done, because: evidence.because().to_owned() },
         Action::WriteLineage { lineage, .. } => {
             Answer::Ended { ordered: is_done, what: action.to_string(), seq: lineage.seq }
         }
-        Action::Remember(_) => Answer::Ended {
-            ordered: is_done,
-            what: "quarantine this node's older data, and retry the restore from the backup store".to_owned(),
-            seq: world.lineage().map_or(0, |lineage| lineage.seq),
-        },
         other => Answer::Removal { removed: is_done, because: other.to_string() },
     }
 }
@@ -164,6 +162,7 @@ impl Reconciler {
             | Order::Upgrade { .. }
             | Order::Save
             | Order::End { .. }
+            | Order::Quarantine { .. }
             | Order::Resize { .. } => {
                 self.wait(request, self.world.now);
             }
@@ -215,7 +214,7 @@ impl Reconciler {
 
     /// Queues a request. Cluster-wide requests and snapshots need a poll of the store that starts after this point.
     fn wait(&mut self, request: Request, since: Moment) {
-        if matches!(request.order, Order::End { .. } | Order::Resize { .. } | Order::Upgrade { .. } | Order::Save) {
+        if needs_store(&request.order) {
             self.store_polling.invalidate();
         }
         self.requests.waiting.push_back(Waiting { request, since, asked: self.world.now });
@@ -241,11 +240,7 @@ impl Reconciler {
             return true;
         }
         let polls = store.iter().map(|seen| seen.at).chain(trouble.iter().map(|seen| seen.at));
-        let needs_store = matches!(
-            waiting.request.order,
-            Order::End { .. } | Order::Resize { .. } | Order::Upgrade { .. } | Order::Save
-        );
-        needs_store
+        needs_store(&waiting.request.order)
             && policy.has_store
             && now.since(waiting.since) < POLL_TIMEOUT
             && polls.max().is_none_or(|at| at <= waiting.asked)
@@ -254,8 +249,7 @@ impl Reconciler {
     /// Starts the next eligible request on each idle track.
     pub(super) fn start_requests(&mut self) {
         for on in TRACKS.into_iter().filter(|on| self.is_idle(*on)).collect::<Vec<_>>() {
-            let is_due =
-                |waiting: &Waiting| track(&self.world, &waiting.request.order) == on && !self.awaits_poll(waiting);
+            let is_due = |waiting: &Waiting| track(&waiting.request.order) == on && !self.awaits_poll(waiting);
             let turn = self.requests.waiting.iter().position(is_due);
             if let Some(waiting) = turn.and_then(|turn| self.requests.waiting.remove(turn)) {
                 self.start_request(on, waiting);
@@ -273,7 +267,7 @@ impl Reconciler {
         if request.answer.is_closed() {
             return;
         }
-        let mut resized = None;
+        let mut answer = None;
         let validated = match &request.order {
             Order::Resize { change, dry_run } => match resize::validate(&self.world, change, *dry_run, &request.by) {
                 Ok((reply, None)) => {
@@ -281,7 +275,7 @@ impl Reconciler {
                     return;
                 }
                 Ok((reply, Some(write))) => {
-                    resized = Some(Answer::Resized(Box::new(reply)));
+                    answer = Some(Answer::Resized(Box::new(reply)));
                     Ok(write)
                 }
                 Err(refused) => Err(refused),
@@ -289,10 +283,13 @@ impl Reconciler {
             &Order::Upgrade { change, dry_run } => return self.start_upgrade(track, waiting, change, dry_run),
             Order::Remove { member, .. } => operator::remove(&self.world, *member, &request.by).map(Action::Remove),
             Order::Defragment(member) => operator::defragment(&self.world, *member),
-            Order::End { will, lost, .. } => match abandoned_restore(&self.world, &request.order) {
-                Some(restore) => abandoned::release(&self.world, restore, &request.by),
-                None => operator::end(&self.world, *will, lost, &request.by),
-            },
+            Order::End { will, lost, .. } => operator::end(&self.world, *will, lost, &request.by),
+            Order::Quarantine { dry_run } => {
+                let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
+                let what = abandoned::find(&self.world).map(|restore| restore.consequence());
+                answer = what.map(|what| Answer::Ended { ordered: !dry_run, what, seq });
+                abandoned::release(&self.world, &request.by)
+            }
             _ => operator::archive(&self.world).map(|()| Action::Archive),
         };
         match validated {
@@ -314,13 +311,14 @@ impl Reconciler {
                 self.reply(waiting.request, Ok(Answer::Ended { ordered: true, what, seq }));
             }
             Err(refused) => self.reply(waiting.request, Err(denial(&refused))),
-            Ok(action) if matches!(request.order, Order::End { dry_run: true, .. }) => {
-                let _ = waiting.request.answer.send(Ok(done(&self.world, &action, false)));
+            Ok(action)
+                if matches!(request.order, Order::End { dry_run: true, .. } | Order::Quarantine { dry_run: true }) =>
+            {
+                let _ = waiting.request.answer.send(Ok(answer.unwrap_or_else(|| done(&action, false))));
             }
             Ok(action) => {
                 tracing::info!(act = %action, by = request.by, "starting requested action");
-                self.requests.current[track as usize] =
-                    Some((waiting, resized.unwrap_or_else(|| done(&self.world, &action, true))));
+                self.requests.current[track as usize] = Some((waiting, answer.unwrap_or_else(|| done(&action, true))));
                 self.begin(track, "operator", action);
             }
         }
