@@ -112,12 +112,11 @@ pub fn delay(world: &World) -> Option<Delay> {
     let has_successor = world.words().any(|(node, word)| {
         word.departure == Departure::Staying && !is_voter(node) && !roster::is_drained(world, node, &word.former)
     });
-    let remaining = health::other_voters(world, |word| word.departure != Departure::Stopping);
-    if !has_successor || health::full_strength(world) == 1 {
-        // When the group scales to zero, no voter stays.
-        let has_survivor = health::other_voters(world, |word| word.departure == Departure::Staying) > 0;
-        let breaks_quorum = has_survivor && !quorum::reached(remaining, health::full_strength(world));
-        return (breaks_quorum && elapsed < REPLACEMENT_WITHIN).then_some(Delay::Replacement);
+    let has_survivor = health::other_voters(world, |word| word.departure == Departure::Staying) > 0;
+    // When the group scales to zero, no voter stays and there is no quorum to keep.
+    let gives_up = !has_successor && (!has_survivor || elapsed >= REPLACEMENT_WITHIN);
+    if gives_up || health::full_strength(world) == 1 {
+        return None;
     }
     if elapsed < ANNOUNCE_FOR {
         return Some(Delay::Announcing);
@@ -128,7 +127,11 @@ pub fn delay(world: &World) -> Option<Delay> {
     if let Some((node, _)) = world.words().find(is_earlier) {
         return Some(Delay::Turn(node));
     }
-    (remaining + 1 < health::full_strength(world)).then_some(Delay::Replacement)
+    let remaining = health::other_voters(world, |word| word.departure != Departure::Stopping);
+    // Without a successor the cluster may never return to full strength, so a quorum is enough.
+    let strength = health::full_strength(world);
+    let may_stop = if has_successor { remaining + 1 >= strength } else { quorum::reached(remaining, strength) };
+    (!may_stop).then_some(Delay::Replacement)
 }
 
 /// Returns whether this node accepts writes that it could not flush, because it knows no snapshot for deltas to follow.

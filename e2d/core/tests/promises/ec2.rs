@@ -133,6 +133,23 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
 }
 
 #[test]
+fn terminating_members_take_turns_while_a_voter_stays() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    let after = |world: &World, seconds| {
+        lifecycle::delay(&World { terminating: Some(Seen { value: MINUTE * 10, at: ago(seconds) }), ..world.clone() })
+    };
+    assert_eq!(after(&world, 0), Some(Delay::Announcing), "another notice may be on its way");
+    assert_eq!(after(&world, 3), None);
+    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    assert_eq!(after(&world, 3), None, "the lowest node id leaves first");
+    world.identity.as_mut().unwrap().node = node(9);
+    assert_eq!(after(&world, 3), Some(Delay::Turn(node(2))));
+    assert_eq!(after(&world, 180), None, "no replacement came");
+}
+
+#[test]
 fn a_spare_is_ready_only_while_all_voters_are_healthy() {
     let live = live();
     let mut world = worlds::quiet(3, true);
