@@ -27,6 +27,9 @@ const STRAGGLER_TIMEOUT: Duration = Duration::from_secs(5);
 /// How soon a started member reports that it serves, unless it is still loading.
 const REPORT_DELAY: Duration = Duration::from_secs(2);
 
+/// The maximum age of the store read which shows that an epoch is still forming.
+const MAX_READ_AGE: Duration = Duration::from_secs(2);
+
 /// Considers the claim that names this node.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
@@ -163,7 +166,9 @@ fn on_unreadable_data(world: &World, lineage: &Lineage, what: &str) -> Verdict {
 /// Returns whether no client can have been served: the epoch is still forming, or has only this member.
 fn is_unserved(world: &World, lineage: &Lineage) -> bool {
     let claim = lineage.claim.nonce;
-    let mut stored = world.stored().into_iter().map(|(stored, _)| stored);
+    // The epoch can go live at any moment, so an older read proves nothing.
+    let is_recent = world.store.as_ref().is_some_and(|seen| world.now.since(seen.at) <= MAX_READ_AGE);
+    let mut stored = world.stored().into_iter().filter(|_| is_recent).map(|(stored, _)| stored);
     let forms = stored.any(|stored| stored.state == LineageState::Forming && stored.claim.nonce == claim);
     !world.state.opened && (forms || lineage.claim.founders.len() == 1)
 }
