@@ -16,9 +16,9 @@ use crate::verdict::Verdict;
 use crate::word::{EtcdWord, Word};
 use std::time::Duration;
 
-/// Returns when any initial member last made progress.
+/// Returns when any initial member last made progress. Becoming unreachable is a change of state, but not progress.
 fn progress(world: &World, lineage: &Lineage) -> Moment {
-    let others = world.peers.iter().filter(|(node, _)| lineage.founder(**node).is_some());
+    let others = world.visible().filter(|(node, _)| lineage.founder(*node).is_some());
     let others = others.map(|(_, peer)| peer.steady_since).max().unwrap_or(world.lineage_since);
     let started = match world.etcd.process {
         Process::Running { since, .. } => Some(since),
