@@ -10,6 +10,7 @@ pub mod database;
 mod frames;
 pub mod keys;
 pub mod lineage;
+pub mod liveness;
 pub mod old;
 mod page_cache;
 mod pipe;

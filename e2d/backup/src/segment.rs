@@ -8,8 +8,10 @@
 //! * [`Writer`] writes deltas and [`read`] reads one.
 //! * [`Chain`] computes how far they reach.
 //! * [`replay()`] applies them to a snapshot's database.
+//! * [`compare()`] checks that a database has the same history.
 
 mod chain;
+mod compare;
 mod content;
 mod joint;
 mod name;
@@ -17,6 +19,7 @@ mod replay;
 mod write;
 
 pub use chain::Chain;
+pub use compare::{Compared, compare};
 pub use content::{SegmentError, read};
 pub use joint::{End, Joint, end};
 pub use name::{SegmentName, Stream, all_segments, key_places, list, usable};

@@ -99,6 +99,46 @@ async fn add(store: &Arc<dyn Store>, keys: &Keys, base: &Base, wanted: i64) -> R
     replay(store, keys, STREAM, &base.path, Revision(wanted), &AtomicU64::new(0)).await
 }
 
+/// Compares a database that has 20 more revisions with deltas of `theirs`, cut at these revisions after the base.
+async fn compared(theirs: impl Fn(&mut Vec<Record>), cuts: &[(i64, i64)]) -> (Option<i64>, i64) {
+    let (base, keys) = (base(), keys(1));
+    let delta = |records: &[Record], (follows, last): (i64, i64)| {
+        segment(&base, records, (Revision(base.last.0 + follows), Revision(base.last.0 + last)))
+    };
+    let (own, store): (Arc<dyn Store>, Arc<dyn Store>) = (Arc::new(MemoryStore::new()), Arc::new(MemoryStore::new()));
+    let mut records = history(base.last, 30);
+    write(&own, &keys, &[delta(&records, (0, 20))]).await;
+    theirs(&mut records);
+    write(&store, &keys, &cuts.iter().map(|cut| delta(&records, *cut)).collect::<Vec<_>>()).await;
+    add(&own, &keys, &base, base.last.0 + 20).await.unwrap();
+    let found = segment::compare(&store, &keys, STREAM, &base.path, base.last).await.unwrap();
+    (found.conflict.map(|revision| revision.0 - base.last.0), found.last_delta.0 - base.last.0)
+}
+
+/// S3: every record counts, also where the last shared revision is equal or the chain has a gap.
+#[tokio::test]
+async fn a_comparison_finds_the_first_revision_that_differs() {
+    let last = base().last.0;
+    let first_of =
+        |records: &[Record], n: i64| records.iter().position(|record| record.position.revision.0 == last + n);
+    let change = |n| {
+        move |records: &mut Vec<Record>| {
+            let at = first_of(records, n).unwrap();
+            let mut kv = KeyValue::decode(records[at].value.as_slice()).unwrap();
+            kv.key.push(b'x');
+            records[at].value = kv.encode_to_vec();
+        }
+    };
+    assert_eq!(compared(|_| {}, &[(0, 7), (3, 12), (15, 30)]).await, (None, 30));
+    assert_eq!(compared(|_| {}, &[]).await, (None, 0));
+    assert_eq!(compared(change(4), &[(0, 7), (7, 12)]).await, (Some(4), 12), "a put");
+    assert_eq!(compared(change(6), &[(0, 12)]).await, (Some(6), 12), "a delete");
+    assert_eq!(compared(change(17), &[(0, 7), (15, 18)]).await, (Some(17), 18), "after a gap");
+    assert_eq!(compared(change(21), &[(0, 30)]).await, (None, 30), "beyond the database");
+    let shorten = |records: &mut Vec<Record>| drop(records.remove(first_of(records, 6).unwrap() - 1));
+    assert_eq!(compared(shorten, &[(0, 5)]).await, (Some(5), 5), "a smaller transaction");
+}
+
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 

@@ -152,6 +152,13 @@ pub enum Action {
         /// The new leader.
         to: MemberId,
     },
+    /// Compare a final snapshot, record by record, with the deltas of its epoch.
+    CompareDeltas {
+        /// The final snapshot.
+        snapshot: ArchiveId,
+        /// Revisions up to this one are known to agree.
+        after: Revision,
+    },
 }
 
 /// Why etcd is stopped.
@@ -257,6 +264,7 @@ impl Action {
             Self::Archive => Kind::Archive,
             Self::Conserve => Kind::Conserve,
             Self::ReadBack { .. } => Kind::ReadBack,
+            Self::CompareDeltas { .. } => Kind::CompareDeltas,
             Self::Upgrade(_) => Kind::Upgrade,
             Self::Prune => Kind::Prune,
             Self::Drill { .. } => Kind::Drill,

@@ -47,6 +47,8 @@ impl World {
         });
         self.cloud.error = result.as_ref().err().cloned();
         let Ok(listing) = result else { return };
+        let is_running = |id: &&String| listing.states.get(*id) == Some(&InstanceState::Running);
+        self.cloud.running = listing.asked.iter().filter(is_running).cloned().collect();
         let mut terminated = Vec::new();
         for id in listing.asked {
             let unproved = match listing.states.get(&id) {

@@ -262,6 +262,16 @@ pub enum Code {
     ResizeNeedsSpares,
     /// A leader that is to be removed failed to transfer leadership.
     DrainTransferFailed,
+    /// Members that look replaced get time to answer through the backup store.
+    ChallengePending,
+    /// Members that look replaced are running in another network.
+    ClusterAlive,
+    /// A fenced member keeps its data, because the newer epoch lacks some of its writes.
+    FencedWithWrites,
+    /// The surviving disk contradicts the deltas, and their chain is broken.
+    BackupsConflict,
+    /// etcd was started without a reply from the backup store, so a restore may have superseded its data.
+    EpochUnconfirmed,
 }
 
 impl fmt::Display for Code {

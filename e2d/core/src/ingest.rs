@@ -1,13 +1,15 @@
 //! Applies observations and action results to the world. The daemon and the simulator share this code.
 
 use crate::action::Kind;
-use crate::id::{BootId, MemberId, NodeId, Revision};
+use crate::id::{ArchiveId, BootId, MemberId, NodeId, Revision};
 use crate::interview::{Interview, Testimony};
 use crate::lineage::{Lineage, LineageState};
 use crate::memory::{Identity, Phase, Recall, State};
 use crate::observe::{
-    Crashes, DataDir, Defragmented, ExitCause, Failure, Member, Peer, Process, Seen, StoreView, Trouble, Upkeep, World,
+    Comparison, Crashes, DataDir, Defragmented, EpochEnd, ExitCause, Failure, Member, Peer, Process, Seen, StoreView,
+    Trouble, Upkeep, World,
 };
+use crate::query::challenge;
 use crate::time::Moment;
 use crate::word::Word;
 use std::collections::{BTreeMap, BTreeSet};
@@ -98,6 +100,47 @@ impl World {
         self.data = Some(data);
     }
 
+    /// Records the revision in the stopped etcd's database. Call this before [`Self::see_data`].
+    pub fn see_disk_revision(&mut self, revision: Option<Revision>) {
+        self.epoch_end.disk_revision = revision;
+    }
+
+    /// Records the result of a comparison of a final snapshot with the deltas: the first revision at which they differ,
+    /// and the highest revision in any delta.
+    pub fn compared(&mut self, snapshot: ArchiveId, conflict: Option<Revision>, last_delta: Revision) {
+        self.epoch_end.comparison = Some(Comparison { snapshot, conflict, last_delta });
+    }
+
+    /// Extends an open challenge if the backups of the challenged epoch have grown since the last poll.
+    fn note_backup_growth(&mut self, view: &StoreView) {
+        let (Some(seen), Some(before), Some((lineage, _))) = (&mut self.epoch_end.liveness, &self.store, &view.lineage)
+        else {
+            return;
+        };
+        let Some(since) = seen.open_since.filter(|_| lineage.state == LineageState::Live) else { return };
+        let reach = |view: &StoreView| {
+            let current = view.archives.iter().filter(|archive| archive.epoch == lineage.epoch && !archive.sealed);
+            current.filter(|archive| archive.lineage == lineage.lineage).map(|archive| archive.reaches).max()
+        };
+        if reach(view) > reach(&before.value) {
+            // One late upload, or one that a cached listing hid, only restarts the timeout.
+            seen.is_writing |= seen.written_at.is_some() && self.now.since(since) >= challenge::TIMEOUT;
+            seen.written_at = Some(self.now);
+        }
+    }
+
+    /// Remembers whether etcd has quorum when it is fenced. A just-started or adopted etcd may not have been polled yet.
+    fn note_fencing(&mut self) {
+        let (Some(lineage), Some(place), Process::Running { since, .. }) =
+            (self.lineage(), self.state.place, &self.etcd.process)
+        else {
+            return;
+        };
+        if lineage.lineage == place.lineage && lineage.epoch > place.epoch && self.state.phase == Phase::Member {
+            self.epoch_end.had_quorum |= self.serves() || self.now.since(*since) <= self.policy.observation_ttl;
+        }
+    }
+
     /// The store was looked at.
     pub fn see_store(&mut self, look: Result<StoreView, Trouble>) {
         let at = self.now;
@@ -121,6 +164,7 @@ impl World {
                 if leads_to(&value) < led_to {
                     self.record_begins = self.record_begins.max(led_to);
                 }
+                self.note_backup_growth(&value);
                 (self.store, self.trouble) = (Some(Seen { value, at }), None);
             }
             Err(value) => self.trouble = Some(Seen { value, at }),
@@ -189,6 +233,7 @@ impl World {
         self.copies.clear();
         (self.clone_at, self.listening_since) = (None, self.now);
         self.etcd = crate::observe::Etcd::default();
+        self.epoch_end = EpochEnd::default();
         self.interview = None;
         (self.raised, self.promised, self.launched) = (None, None, None);
     }
@@ -227,6 +272,7 @@ impl World {
         }
         self.recall = recall;
         self.recalled_at = Some(self.now);
+        self.note_fencing();
     }
 
     /// The questions about this disk are being put.
@@ -254,6 +300,7 @@ impl World {
         self.etcd = crate::observe::Etcd { process, ..crate::observe::Etcd::default() };
         self.interview = None;
         self.raised = None;
+        self.note_fencing();
     }
 
     /// etcd runs no more.

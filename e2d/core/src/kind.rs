@@ -32,6 +32,7 @@ pub enum Kind {
     Refuse,
     Upgrade,
     TransferLeadership,
+    CompareDeltas,
 }
 
 impl Kind {
@@ -55,7 +56,7 @@ impl Kind {
             Self::Compact => Code::CompactionFailed,
             Self::Defragment => Code::DefragFailed,
             Self::Archive | Self::Conserve => Code::SnapshotFailed,
-            Self::ReadBack => Code::SnapshotVerifyFailed,
+            Self::ReadBack | Self::CompareDeltas => Code::SnapshotVerifyFailed,
             Self::Prune => Code::PruneFailed,
             Self::Drill => Code::DrillFailed,
             Self::Upgrade => Code::UpgradeStepFailed,

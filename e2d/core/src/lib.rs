@@ -20,6 +20,7 @@ mod kind;
 pub mod layout;
 pub mod lifecycle;
 pub mod lineage;
+pub mod liveness;
 pub mod memory;
 pub mod observe;
 pub mod operator;

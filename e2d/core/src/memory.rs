@@ -83,7 +83,8 @@ pub struct State {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<String>,
     /// Why the identity was given up, with the values that it rests on; written together with
-    /// [`Phase::Abandoned`], and what the data's quarantine rests on later.
+    /// [`Phase::Abandoned`], and what the data's quarantine rests on later. With [`Phase::Member`], it records that
+    /// the member was fenced while it had quorum, so that only an operator may give up its data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub because: Option<String>,
 }

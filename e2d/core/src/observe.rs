@@ -5,6 +5,7 @@
 mod cloud;
 mod crashes;
 mod disk;
+mod epoch_end;
 mod etcd;
 mod interview;
 mod peer;
@@ -16,6 +17,8 @@ pub(crate) use cloud::Unproved;
 pub use cloud::{Cloud, InstanceState};
 pub use crashes::Crashes;
 pub use disk::{DataDir, DiskData};
+pub use epoch_end::{Challenge, EpochEnd, LivenessRecord};
+pub(crate) use epoch_end::{Comparison, LivenessSeen};
 pub(crate) use etcd::node_in;
 pub use etcd::{Accord, Etcd, ExitCause, Gate, Member, Process, Status};
 pub use interview::{Interview, Testimony};
@@ -160,6 +163,8 @@ pub struct World {
     pub crashes: Crashes,
     /// The installed etcd binaries.
     pub binaries: Binaries,
+    /// Challenges, fencing and the comparison of a final snapshot with the deltas.
+    pub epoch_end: EpochEnd,
 }
 
 impl World {
@@ -208,6 +213,7 @@ impl World {
             terminating: None,
             crashes: Crashes::default(),
             binaries: Binaries::default(),
+            epoch_end: EpochEnd::default(),
         }
     }
 

@@ -15,7 +15,7 @@ use crate::id::{ArchiveId, Epoch, MemberId, Nonce, Revision};
 use crate::lineage::{Lineage, LineageState, Recorded, Source};
 use crate::memory::Phase;
 use crate::observe::{DataDir, Gate, Member, Version, World};
-use crate::query::{health, loss, member_list, membership, nonces, restore_point, store};
+use crate::query::{challenge, health, loss, member_list, membership, nonces, restore_point, store};
 use crate::reason::Reason;
 use crate::rollout::Condition;
 use crate::safety::{self, Death, Evidence};
@@ -84,7 +84,7 @@ pub enum Refused {
     #[error(transparent)]
     Resize(#[from] crate::resize::Refusal),
     /// The local data does not block an abandoned restore.
-    #[error("this node does not report RestoreAbandoned, so its data stays; see `e2d status`")]
+    #[error("this node reports neither RestoreAbandoned nor FencedWithWrites, so its data stays; see `e2d status`")]
     NotAbandoned,
     /// The backup that would replace the local data may not be restorable.
     #[error(
@@ -228,7 +228,13 @@ pub fn end(world: &World, will: Will, lost: &[MemberId], by: &str) -> Result<Act
         (_, Will::Restore { archive, revision }) => Next::Restore(source(world, stored, archive, revision)?),
         (_, Will::Pause | Will::Resume | Will::Recover) => return Err(Refused::Stands { epoch, state }),
     };
-    if state == LineageState::Live && !serves {
+    let mut lost = [challenge::declared_lost(stored), lost].concat();
+    lost.sort_unstable();
+    lost.dedup();
+    // A node that reaches no member of a pausing epoch may be in a copy of its network.
+    let is_isolated =
+        state == LineageState::Pausing && !stored.members.iter().any(|member| loss::survives(world, stored, member));
+    if (state == LineageState::Live || is_isolated) && !serves {
         let is_missing = |member: &&Recorded| {
             // A member declared lost stops as soon as it reads the lineage object.
             let is_declared = version.is_some() && lost.contains(&member.member);
@@ -240,10 +246,12 @@ pub fn end(world: &World, will: Will, lost: &[MemberId], by: &str) -> Result<Act
             return Err(if version.is_some() { Refused::Missing(missing) } else { Refused::Unreached(missing) });
         }
     }
-    let before = stored.ending.as_ref().map(|ending| ending.lost.as_slice()).unwrap_or_default();
-    let mut lost = [before, lost].concat();
-    lost.sort_unstable();
-    lost.dedup();
+    // From a copy of the network, the request would stop or change the real cluster.
+    if matches!(state, LineageState::Live | LineageState::Pausing) {
+        challenge::confirm(world, stored, &lost).map_err(Refused::Unsafe)?;
+    } else if let Some(reason) = challenge::refutation(world, stored, &lost) {
+        return Err(Refused::Unsafe(reason));
+    }
     let listed = world
         .members()
         .filter(|_| state == LineageState::Live && world.lineage().is_some_and(|known| known.nonce == stored.nonce));

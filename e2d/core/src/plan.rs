@@ -20,6 +20,7 @@ pub mod evict;
 pub mod fence;
 pub mod follow;
 pub mod found;
+pub mod isolation;
 pub mod join;
 pub mod learn;
 pub mod learner;
@@ -60,6 +61,7 @@ const NODE: &[Decision] = &[
     ("learn", learn::consider),
     ("clone", clone::consider),
     ("fence", fence::consider),
+    ("isolation", isolation::consider),
     ("ending", ending::consider),
     ("recover", recover::consider),
     ("differ", differ::own),
@@ -230,7 +232,7 @@ pub fn backoff(kind: Kind, count: u32) -> Duration {
         Kind::WriteLineage => (50, 5_000),
         Kind::AddLearner | Kind::Promote | Kind::Remove | Kind::Disarm => (200, 5_000),
         Kind::Archive | Kind::Prune | Kind::Defragment => (5_000, 300_000),
-        Kind::Conserve | Kind::Import | Kind::ReadBack => (1_000, 60_000),
+        Kind::Conserve | Kind::Import | Kind::ReadBack | Kind::CompareDeltas => (1_000, 60_000),
         Kind::Drill => (5_000, 3_600_000),
         _ => (250, 30_000),
     };

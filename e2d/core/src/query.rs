@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod candidates;
+pub(crate) mod challenge;
 pub mod deltas;
 pub(crate) mod health;
 pub mod import;

@@ -331,4 +331,40 @@ pub enum Reason {
     Drained,
     /// The next step of a resize or drain has to wait.
     Resizing(String),
+    /// Members look replaced by address alone, and get time to answer through the backup store.
+    ChallengePending {
+        /// The challenged epoch.
+        epoch: Epoch,
+        /// Time left to answer.
+        remaining: Duration,
+    },
+    /// Members that look replaced are running, in a network that this node cannot reach.
+    ClusterAlive {
+        /// The current epoch.
+        epoch: Epoch,
+        /// How the cluster showed that it is running.
+        evidence: String,
+    },
+    /// This member was fenced, and has writes that the newer epoch lacks.
+    FencedWithWrites {
+        /// The epoch of the local data.
+        ours: Epoch,
+        /// The newer epoch.
+        newer: Epoch,
+        /// The revision of the local data, if it is readable.
+        revision: Option<Revision>,
+        /// The revision of the local epoch that the newer one was restored from, if any.
+        restored: Option<Revision>,
+    },
+    /// A survivor's final snapshot contradicts a delta, and the backups cannot be restored up to their last delta.
+    BackupsConflict {
+        /// The final snapshot.
+        snapshot: ArchiveId,
+        /// The first revision that differs.
+        revision: Revision,
+        /// The highest revision in any delta.
+        last_delta: Revision,
+        /// The revision that the backups can be restored to.
+        left: Option<Revision>,
+    },
 }

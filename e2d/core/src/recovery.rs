@@ -30,6 +30,10 @@ pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
     let unconfirmed = lineage.members.iter().filter(|member| loss::is_unconfirmed(world, lineage, member));
     let mut lost: Vec<MemberId> = unconfirmed.map(|member| member.member).collect();
     match wait {
+        Reason::BackupsConflict { left, .. } => {
+            return left.map(|left| Recovery { lost: vec![], revision: Some(left) });
+        }
+        Reason::FencedWithWrites { .. } | Reason::ChallengePending { .. } | Reason::ClusterAlive { .. } => return None,
         Reason::SnapshotDamaged { left, .. } => {
             lost.retain(|_| is_live);
             return left.map(|(_, revision)| Recovery { lost, revision: Some(revision) });

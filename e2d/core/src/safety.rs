@@ -7,7 +7,9 @@
 mod gone;
 
 pub use gone::{doubted_machines, prove_gone};
-pub(crate) use gone::{gone_since, has_left, is_outvoted, others_have_nothing, prove_empty};
+pub(crate) use gone::{
+    gone_since, has_left, is_gone_without_address, is_outvoted, others_have_nothing, prove_empty, rests_on_address,
+};
 
 use crate::id::{MemberId, NodeId};
 use crate::lineage::Recorded;

@@ -5,6 +5,7 @@ pub(crate) mod next_epoch;
 pub mod republish;
 pub mod resync;
 pub(crate) mod startup;
+pub(crate) mod survivor;
 
 use crate::action::Action;
 use crate::memory::{Phase, State};

@@ -16,6 +16,7 @@ mod event;
 mod gossip;
 pub(crate) mod journal;
 pub(crate) mod keys;
+mod liveness;
 mod name;
 mod observe;
 mod reconcile;

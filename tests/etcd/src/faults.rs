@@ -3,6 +3,8 @@
 use crate::cluster::Cluster;
 use crate::running::{etcds, signal};
 use anyhow::Result;
+use std::io::{self, Write as _};
+use std::net::TcpStream;
 use std::time::Duration;
 
 impl Cluster {
@@ -16,6 +18,27 @@ impl Cluster {
     pub fn thaw(&mut self, n: u8) -> Result<()> {
         signal(&etcds(self.data_dir(n))?, "-CONT")?;
         self.e2d(n)?.thaw()
+    }
+
+    /// Cuts the leader off, and sends it `count` puts of `failed/N`. They enter its log, but can never commit.
+    pub fn strand(&self, leader: u8, count: usize) -> Result<()> {
+        let node = self.network.node(leader);
+        let address = (node.address(), 2379);
+        // It steps down within two seconds, so the connections are opened first.
+        let connections =
+            node.inside(|| (0..count).map(|_| TcpStream::connect(address)).collect::<io::Result<Vec<_>>>())??;
+        self.all().filter(|n| *n != leader).try_for_each(|n| self.network.cut(leader, n))?;
+        for (index, mut connection) in connections.iter().enumerate() {
+            // In base64, these are `failed/0` to `failed/9`.
+            let body = format!(r#"{{"key": "ZmFpbGVkLz{}=", "value": "eA=="}}"#, char::from(b"AEIMQUYcgk"[index % 10]));
+            write!(
+                connection,
+                "POST /v3/kv/put HTTP/1.1\r\nHost: etcd\r\nContent-Length: {}\r\n\r\n{body}",
+                body.len()
+            )?;
+        }
+        self.lasts(Duration::from_secs(2));
+        Ok(())
     }
 
     /// Lets a fault last. This is a part of the story, and nothing is waited for by it.

@@ -109,6 +109,14 @@ impl Cluster {
         Ok(())
     }
 
+    /// Gives a machine a new `/etc/machine-id` from its next start. By default, all machines share the host's.
+    pub fn new_machine_id(&mut self, n: u8) -> Result<()> {
+        let file = self.folder.join(format!("machine-id{n}"));
+        fs_err::write(&file, fs_err::read_to_string("/proc/sys/kernel/random/uuid")?.replace('-', ""))?;
+        self.mount(n, &format!("{{ [ ! -e /etc/machine-id ] || mount --bind {file} /etc/machine-id; }}"), &[]);
+        Ok(())
+    }
+
     /// Mounts one of the story's folders on another, as a running machine sees it.
     pub fn mount_now(&self, n: u8, folder: &str, at: &str) -> Result<()> {
         let mut mount = self.beside(n, "mount".into());

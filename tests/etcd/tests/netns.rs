@@ -22,12 +22,16 @@ mod life;
 mod monitoring;
 #[path = "netns/moves.rs"]
 mod moves;
+#[path = "netns/rehearsal.rs"]
+mod rehearsal;
 #[path = "netns/resize.rs"]
 mod resize;
 #[path = "netns/security.rs"]
 mod security;
 #[path = "netns/status_page.rs"]
 mod status_page;
+#[path = "netns/survivor.rs"]
+mod survivor;
 #[path = "netns/upgrades.rs"]
 mod upgrades;
 #[path = "netns/upkeep.rs"]

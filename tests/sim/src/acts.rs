@@ -7,13 +7,14 @@ pub mod data;
 pub mod members;
 pub mod prune;
 
+use crate::faults::stories::Story;
 use crate::invariants;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
 use data::Effect;
 use e2d_core::action::{Action, Kind};
-use e2d_core::id::{ArchiveId, BootId, MemberId};
+use e2d_core::id::{ArchiveId, BootId, MemberId, Revision};
 use e2d_core::lineage::{Lineage, LineageState};
 use e2d_core::observe::{ExitCause, Process, Seen};
 use e2d_core::plan::Track;
@@ -49,6 +50,8 @@ pub enum Outcome {
     Added(MemberId),
     /// An archive was taken.
     Archived(ArchiveId),
+    /// A final snapshot was compared with the deltas: the first conflict, and the last revision in a delta.
+    Compared(Option<Revision>, Revision),
     /// Not done, or nobody knows; why.
     Failed(String),
 }
@@ -96,6 +99,8 @@ pub fn begin(sim: &mut Sim, h: usize, track: Track, action: Action) {
     sim.ledger.acts += 1;
     sim.mix(&[h as u8, action.kind() as u8]);
     invariants::held::begins(sim, h, &action);
+    invariants::fenced::begins(sim, h, &action);
+    crate::rehearsal::begins(sim, h, &action);
     invariants::rolling_upgrade::begins(sim, h, &action);
     if let Action::AddLearner { peer_url, .. } = &action {
         invariants::resized::adds(sim, h, peer_url);
@@ -110,9 +115,14 @@ pub fn begin(sim: &mut Sim, h: usize, track: Track, action: Action) {
             let small = sim.millis(300, 4000);
             sim.setup.restores_within(small)
         }
-        Action::Archive | Action::Conserve | Action::ReadBack { .. } | Action::Import | Action::Prune => {
-            sim.millis(200, 2500)
-        }
+        // The new leader's first snapshot would reveal its term.
+        Action::Archive if sim.setup.story == Story::Survivor => Duration::from_secs(12),
+        Action::Archive
+        | Action::Conserve
+        | Action::ReadBack { .. }
+        | Action::CompareDeltas { .. }
+        | Action::Import
+        | Action::Prune => sim.millis(200, 2500),
         Action::WriteLineage { .. } if sim.hosts[h].access == Access::Slow => sim.millis(1_000, 8_000),
         Action::Start(_) | Action::Stop { .. } => sim.millis(50, 400),
         _ => sim.millis(5, 60),
@@ -221,15 +231,17 @@ fn effect(sim: &mut Sim, act: &Act) -> Outcome {
             invariants::below_quorum::stops(sim, h, why);
             sim.end_etcd(h, ExitCause::Stopped);
             sim.record_rest(h);
+            crate::liveness::record_shutdown(sim, h);
         }
         Action::Quarantine(_) => {
             let volume = &mut sim.hosts[h].volume;
             volume.quarantine.extend(volume.data.take().map(|data| *data));
-            (volume.damaged, volume.set_back) = (false, false);
+            (volume.damaged, volume.set_back, volume.fenced_with_quorum) = (false, false, false);
         }
         Action::Archive => return Effect::archive(sim, h),
         Action::Conserve => return Effect::conserve(sim, h),
         Action::ReadBack { archive } => return Effect::read_back(sim, h, *archive),
+        Action::CompareDeltas { snapshot, after } => return Effect::compare(sim, h, *snapshot, *after),
         Action::Import => return Effect::import(sim, h),
         Action::TransferLeadership { to } => return crate::resize::transfer_leadership(sim, h, *to),
         Action::Prune => return prune::prune(sim, h),
@@ -261,6 +273,7 @@ fn land(sim: &mut Sim, act: &Act) -> Outcome {
     };
     if written.is_ok() {
         sim.note(|| format!("store: epoch {} {:?} seq {}", lineage.epoch, lineage.state, lineage.seq));
+        sim.ledger.taken_over |= sim.hosts[h].is_duplicate;
         crate::ledger::written(sim, &lineage);
     }
     if sim.hosts[h].lossy {
@@ -327,6 +340,9 @@ fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
                 process.world.archived = revision.map(|value| Seen { value, at: now });
             }
         }
+        (Action::CompareDeltas { snapshot, .. }, Outcome::Compared(conflict, last_delta)) => {
+            world.compared(snapshot, *conflict, *last_delta);
+        }
         (Action::WriteLineage { lineage, .. }, Outcome::Ok) => process.memo.wrote(&lineage),
         (Action::Refuse { why }, _) => {
             sim.hosts[h].refused = Some(why.to_string());
@@ -334,8 +350,9 @@ fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
         }
         _ => {}
     }
-    let Some(process) = &mut sim.hosts[h].process else { return };
-    process.world.see_data(data);
+    let host = &mut sim.hosts[h];
+    let Some(process) = &mut host.process else { return };
+    host.volume.report_to(&mut process.world);
     match outcome {
         Outcome::Failed(why) => process.world.failed(kind, why),
         _ => process.world.succeeded(kind),

@@ -10,12 +10,21 @@ use rand::RngExt;
 pub fn write(sim: &mut Sim) {
     let pause = sim.millis(100, 600);
     sim.queue.after(pause, Event::Client);
-    let h = sim.rng.random_range(0..sim.hosts.len());
+    if sim.is_idle {
+        return;
+    }
+    let h = sim.rng.random_range(0..sim.setup.hosts);
     let open = sim.hosts[h].runs() && sim.hosts[h].etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
     // Whoever still holds itself for the leader takes writes that it cannot commit.
     let leads = sim.hosts[h].etcd.as_ref().is_some_and(|etcd| etcd.server.leads);
     let leader = if open { sim.leader_for(h).or(leads.then_some(h)) } else { None };
-    let Some(leader) = leader else { return };
+    if let Some(leader) = leader {
+        propose(sim, leader);
+    }
+}
+
+/// Appends a new write to a leader's log.
+pub(crate) fn propose(sim: &mut Sim, leader: usize) {
     sim.ledger.writes += 1;
     let write = sim.ledger.writes;
     let Some(disk) = &mut sim.hosts[leader].volume.data else { return };

@@ -1,14 +1,12 @@
-//! Silent data divergence: the faults of [`Story::Divergence`], and the hashing that the daemon does for the core.
+//! Silent data divergence: the faults of its scenario, and the hashing that the daemon does for the core.
 //!
-//! A diverged member keeps replicating but reports a wrong hash until it rejoins under a new member ID. Hashing runs
-//! only here and in upgrades, because its gossip traffic would change what every other seed does.
+//! A diverged member keeps replicating but reports a wrong hash until it rejoins under a new member ID.
 //!
 //! Not modelled: compaction, etcd's CORRUPT alarm, and a learner that copies a diverged leader's data.
 
 use crate::acts::data::hash;
 use crate::faults::Fault;
 use crate::faults::schedule::Drawn;
-use crate::faults::stories::Story;
 use crate::gossip::HASH;
 use crate::sim::Sim;
 use e2d_core::divergence::{Detector, HashReport, HashRequest};
@@ -53,7 +51,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
 
 /// Completes a host's pending hash, gossips it, and polls the detector.
 pub(crate) fn poll(sim: &mut Sim, h: usize) {
-    if !matches!(sim.setup.story, Story::Divergence | Story::Upgrade) {
+    if !sim.setup.hashes() {
         return;
     }
     let host = &mut sim.hosts[h];

@@ -1,15 +1,18 @@
 //! A model of `DescribeInstances`, and the faults of [`Story::Ec2`].
 //!
-//! Hosts 0 to 2 are the members; hosts 3 to 5 are their replacements, at other addresses. The seed selects a case.
+//! In that scenario, hosts 0 to 2 are the members; hosts 3 to 5 are their replacements, at other addresses. The seed
+//! selects a case.
 
 use crate::faults::Fault;
 use crate::faults::schedule::Drawn;
 use crate::faults::stories::{Story, part};
+use crate::host::Host;
 use crate::mutants::Mutant;
 use crate::sim::Sim;
 use e2d_core::cloud::{ABSENT_FOR, InstanceState, Listing};
 use e2d_core::lineage::LaunchInfo;
 use e2d_core::safety;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 const MEMBERS: [usize; 3] = [0, 1, 2];
@@ -82,7 +85,7 @@ fn state(sim: &Sim, asker: usize, instance: usize) -> Option<InstanceState> {
 /// Answers the query of host `h`.
 pub(crate) fn poll(sim: &mut Sim, h: usize) {
     if sim.setup.story != Story::Ec2 {
-        return;
+        return poll_among_other_faults(sim, h);
     }
     let (account, time) = match (REPLACEMENTS.contains(&h), case(sim)) {
         (true, Case::OtherAccount) => ("other", 3_600),
@@ -100,4 +103,32 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
     }
     let asked = safety::doubted_machines(world);
     world.see_instances(if is_down { Err("unavailable".to_owned()) } else { Ok(Listing { asked, states }) });
+}
+
+/// Answers a query in a world with random faults. A rehearsal runs in the members' account, or in another.
+fn poll_among_other_faults(sim: &mut Sim, h: usize) {
+    if !sim.setup.has_ec2() {
+        return;
+    }
+    let account = |host: &Host| if host.is_duplicate && sim.setup.seed.is_multiple_of(2) { "other" } else { "own" };
+    let own = account(&sim.hosts[h]);
+    let mut states = BTreeMap::new();
+    for (n, host) in sim.hosts.iter().enumerate().filter(|(_, host)| account(host) == own) {
+        states.extend((0..host.generation).map(|earlier| (format!("i-{n}.{earlier}"), InstanceState::Terminated)));
+        let state = match (host.up, host.gone || host.is_terminated) {
+            (true, _) => InstanceState::Running,
+            (false, true) => InstanceState::Terminated,
+            (false, false) => InstanceState::Other("stopped".to_owned()),
+        };
+        states.insert(format!("i-{n}.{}", host.generation), state);
+    }
+    let host = &mut sim.hosts[h];
+    let Some(process) = &mut host.process else { return };
+    let world = &mut process.world;
+    world.me.instance = Some(format!("i-{h}.{}", host.generation));
+    if sim.is_ec2_down {
+        return world.see_instances(Err("unavailable".to_owned()));
+    }
+    world.me.launch = Some(LaunchInfo { account: own.to_owned(), region: "region".to_owned(), time: 0 });
+    world.see_instances(Ok(Listing { asked: safety::doubted_machines(world), states }));
 }

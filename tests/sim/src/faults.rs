@@ -4,6 +4,7 @@
 //! action: actions take time, and any kill can interrupt one.
 
 pub mod forgive;
+pub mod operator;
 pub mod schedule;
 pub mod stories;
 
@@ -11,11 +12,11 @@ use crate::host::Volume;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
-use e2d_core::id::{ArchiveId, Epoch, MemberId};
+use e2d_core::id::{ArchiveId, Epoch};
 use e2d_core::observe::ExitCause;
-use e2d_core::operator::{self, Will};
-use e2d_core::plan::Track;
-use rand::{Rng, RngExt};
+use e2d_core::operator::Will;
+use operator::order;
+use rand::RngExt;
 use std::time::Duration;
 
 /// One thing that breaks, or is mended.
@@ -91,6 +92,18 @@ pub enum Fault {
     GoBack(usize),
     /// An operator requests a resize or drain, with this many retries.
     Resize(crate::resize::Request, u32),
+    /// A new machine with an empty disk takes the host's address.
+    Replace(usize),
+    /// The host gets a termination notice, and is replaced once it has drained.
+    Terminate(usize),
+    /// Empty hosts start in a duplicate network: see [`crate::rehearsal`].
+    Rehearse,
+    /// The client stops writing, or resumes.
+    Idle(bool),
+    /// EC2's API fails, or recovers.
+    Ec2Outage(bool),
+    /// The leader is cut off with writes that never commit. After this time, all other hosts lose their disks.
+    StrandLeader(Duration),
 }
 
 /// Lets a fault strike.
@@ -109,6 +122,16 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
         Fault::PowerOff(h) => sim.power_off(h),
         Fault::PowerOn(h) => sim.boot(h),
         Fault::Wipe(h) => wipe(sim, h),
+        Fault::Replace(h) => {
+            let host = &mut sim.hosts[h];
+            (host.generation, host.terminating, host.is_terminated) = (host.generation + 1, None, false);
+            wipe(sim, h);
+        }
+        Fault::Terminate(h) => drop(sim.hosts[h].terminating.get_or_insert(now)),
+        Fault::Rehearse => crate::rehearsal::start(sim),
+        Fault::Idle(is_idle) => sim.is_idle = is_idle,
+        Fault::Ec2Outage(is_down) => sim.is_ec2_down = is_down,
+        Fault::StrandLeader(span) => strand_leader(sim, span),
         Fault::Gone(h) => {
             sim.power_off(h);
             sim.hosts[h].gone = true;
@@ -128,7 +151,7 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
         Fault::BlockGossip(h) => sim.network.block_gossip(h, now),
         Fault::BlockRaft(h) => sim.network.block_raft(h, now),
         Fault::Heal => sim.network.heal(now),
-        Fault::Loss(percent) => sim.network.loss = percent,
+        Fault::Loss(percent) => (sim.network.loss, sim.network.changed) = (percent, now),
         Fault::Store(h, access) => sim.hosts[h].access = access,
         Fault::Lossy(h, lossy) => sim.hosts[h].lossy = lossy,
         Fault::Stale(h, stale) => sim.hosts[h].stale = stale,
@@ -144,7 +167,7 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
             sim.copies.insert(h, sim.hosts[h].volume.clone());
         }
         Fault::SetBack(h) => {
-            if let Some(copy) = sim.copies.remove(&h).filter(|copy| !sim.hosts[h].gone && can_be_fenced(sim, h, copy)) {
+            if let Some(copy) = sim.copies.remove(&h).filter(|_| !sim.hosts[h].gone) {
                 replace(sim, h, Volume { set_back: true, ..copy });
             }
         }
@@ -158,6 +181,8 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
             sim.end_etcd(h, ExitCause::Failed("input/output error".into()));
             sim.hosts[h].volume.damaged = sim.hosts[h].volume.data.is_some();
         }
+        // All wrong hashes agree, so a second diverged member could outvote the healthy one.
+        Fault::Diverge(_) if sim.setup.story == stories::Story::Any && !sim.ledger.diverged.is_empty() => {}
         Fault::Diverge(h) => sim.ledger.diverged.extend(sim.hosts[h].speaks()),
         Fault::HashGlitch(h) => sim.hosts[h].process.iter_mut().for_each(|process| process.hashing.glitch = true),
         Fault::TearRestore(h) => sim.hosts[h].tears = true,
@@ -187,13 +212,12 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
     }
 }
 
-fn wipe(sim: &mut Sim, h: usize) {
+pub(crate) fn wipe(sim: &mut Sim, h: usize) {
     if sim.hosts[h].gone {
         return;
     }
-    // A disk that was proved gone and comes back after all is for a person to sort out, where one
-    // machine or no store has to decide about it.
-    if sim.setup.size == 1 || !sim.setup.has_store {
+    // Without a store, nothing can fence a disk that returns after its lineage has ended.
+    if !sim.setup.has_store {
         sim.copies.remove(&h);
     }
     let kept = sim.hosts[h].volume.clone();
@@ -208,14 +232,6 @@ fn wipe(sim: &mut Sim, h: usize) {
 }
 
 /// The machine comes up with another disk.
-/// Excludes a documented limit: only the store can fence the sole voter of an old epoch, and S17 does not wait for it.
-fn can_be_fenced(sim: &Sim, h: usize, copy: &Volume) -> bool {
-    let is_replaced = |cluster| sim.store(h).lineage().is_some_and(|lineage| lineage.cluster_id() != cluster);
-    let is_stale_quorum =
-        copy.data.as_ref().is_some_and(|disk| disk.applied.voters().len() == 1 && is_replaced(disk.cluster));
-    !is_stale_quorum || sim.hosts[h].access == Access::Open
-}
-
 fn replace(sim: &mut Sim, h: usize, volume: Volume) {
     sim.power_off(h);
     sim.hosts[h].volume = volume;
@@ -236,48 +252,15 @@ fn isolate(sim: &mut Sim, link: impl Fn(usize, usize) -> (usize, usize)) {
     }
 }
 
-/// How long an operator waits before he tries again.
-const TRY_AGAIN: Duration = Duration::from_secs(2);
-
-/// What a command on the machine does. The operator says the truth about who is lost.
-fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
-    let lost = lost(sim);
-    let mut entropy = [0; 32];
-    sim.rng.fill_bytes(&mut entropy);
-    let runs = sim.hosts[h].runs();
-    let ordered = match &mut sim.hosts[h].process {
-        Some(process) if runs && !process.busy[Track::Members as usize] => {
-            process.world.entropy = entropy;
-            operator::end(&process.world, will, &lost, "an operator").map_err(|refused| refused.to_string())
-        }
-        _ => Err("e2d is down or busy".to_owned()),
-    };
-    match ordered {
-        Ok(action) => {
-            if let Some(process) = &mut sim.hosts[h].process {
-                process.busy[Track::Members as usize] = true;
-            }
-            // A hold does not stop what a person orders.
-            let held = std::mem::take(&mut sim.hosts[h].held);
-            crate::acts::begin(sim, h, Track::Members, action);
-            sim.hosts[h].held = held;
-        }
-        Err(why) => {
-            sim.note(|| format!("host{h} refuses to {will:?}: {why}"));
-            sim.look_again(h);
-            if tries > 0 {
-                sim.queue.after(TRY_AGAIN, Event::Fault(Fault::Order(h, will, tries - 1)));
-            }
-        }
+fn strand_leader(sim: &mut Sim, span: Duration) {
+    let Some(h) = leader(sim) else { return };
+    isolate(sim, |h, other| (h, other));
+    isolate(sim, |h, other| (other, h));
+    for _ in 0..sim.rng.random_range(1..40) {
+        crate::client::propose(sim, h);
     }
-}
-
-/// The recorded members whose disks no machine has that may come back.
-fn lost(sim: &Sim) -> Vec<MemberId> {
-    let Some(lineage) = sim.stores[0].lineage() else { return vec![] };
-    let is_there = |member: MemberId| {
-        let holds = |host: &crate::host::Host| host.volume.data.as_ref().is_some_and(|disk| disk.member == member);
-        sim.hosts.iter().any(|host| !host.gone && holds(host))
-    };
-    lineage.members.iter().map(|member| member.member).filter(|member| !is_there(*member)).collect()
+    for other in (0..sim.setup.hosts).filter(|other| *other != h) {
+        sim.queue.after(span, Event::Fault(Fault::Wipe(other)));
+    }
+    sim.queue.after(span, Event::Fault(Fault::Heal));
 }

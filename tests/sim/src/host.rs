@@ -7,6 +7,7 @@ use crate::raft;
 use crate::sim::Event;
 use crate::store::Access;
 use e2d_core::id::{BootId, ClusterId, MemberId, NodeId};
+use e2d_core::liveness::Duty;
 use e2d_core::memory::{Identity, Recall, State};
 use e2d_core::observe::{DataDir, DiskData, ExitCause, Gate, World};
 use e2d_core::plan::TRACKS;
@@ -31,6 +32,8 @@ pub struct Volume {
     pub damaged: bool,
     /// Whether it is an older copy that has not caught up: a truth that no node sees.
     pub set_back: bool,
+    /// Whether its cluster had quorum when its etcd was fenced.
+    pub fenced_with_quorum: bool,
     /// Data that was set aside.
     pub quarantine: Vec<raft::Disk>,
 }
@@ -52,6 +55,12 @@ impl Volume {
                 electors: disk.applied.voters(),
             }),
         }
+    }
+
+    /// Reports the data directory to a process, as the daemon's inspection does.
+    pub fn report_to(&self, world: &mut World) {
+        world.see_disk_revision(self.data.as_ref().filter(|_| !self.damaged).map(|disk| disk.applied.keys.revision));
+        world.see_data(self.inspect());
     }
 
     /// The node that the disk belongs to.
@@ -104,6 +113,10 @@ pub struct Process {
     pub memo: Memo,
     /// Its divergence detection.
     pub hashing: Hashing,
+    /// What it does with the liveness record.
+    pub duty: Option<Duty>,
+    /// Numbers the polls of that record, so that a superseded one does nothing.
+    pub liveness_polls: u64,
 }
 
 /// One round of questions: who has answered is asked again in the next one.
@@ -171,6 +184,18 @@ pub struct Host {
     pub process: Option<Process>,
     /// What it said when it ended for good.
     pub refused: Option<String>,
+    /// How often the machine at this address was replaced.
+    pub generation: u32,
+    /// When it got a termination notice.
+    pub terminating: Option<Moment>,
+    /// Whether it has drained and shut down, and its replacement has not booted yet.
+    pub is_terminated: bool,
+    /// Whether it is in the duplicate network of a rehearsal.
+    pub is_duplicate: bool,
+    /// Since when it could have answered a challenge.
+    pub answerable_since: Option<Moment>,
+    /// Since when its etcd has run in a superseded epoch although its e2d can read the store.
+    pub unfenced_since: Option<Moment>,
 }
 
 impl Host {
@@ -197,6 +222,12 @@ impl Host {
             exit: None,
             process: None,
             refused: None,
+            generation: 0,
+            terminating: None,
+            is_terminated: false,
+            is_duplicate: false,
+            answerable_since: None,
+            unfenced_since: None,
         }
     }
 

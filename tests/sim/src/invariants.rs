@@ -33,6 +33,8 @@ pub fn check(sim: &mut Sim) {
     }
     sim.ledger.checked = sim.tick;
     crate::ledger::note_presence(sim);
+    crate::rehearsal::note_answerable(sim);
+    fenced::check(sim);
     one_cluster::check(sim);
     revisions::check(sim);
     learner_first::check(sim);

@@ -73,6 +73,8 @@ pub struct Ledger {
     pub diverged: BTreeSet<MemberId>,
     /// How many machines are to leave for good.
     pub leaving: usize,
+    /// Whether a rehearsal has changed the lineage object, because no member could answer its challenge.
+    pub taken_over: bool,
     /// The heartbeat at which the invariants were last checked.
     pub checked: u64,
     /// How many acts were begun.

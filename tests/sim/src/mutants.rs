@@ -106,11 +106,23 @@ pub enum Mutant {
     DrainedRejoins,
     /// An upgrade starts without a snapshot.
     UpgradeSkipsSnapshot,
+    /// A survivor's final snapshot wins over the deltas if it has a higher revision.
+    HigherRevisionWins,
+    /// A new disk at a member's address is enough for a restore, without a challenge.
+    AddressIsProof,
+    /// Members do not answer challenges, so only new deltas block a restore.
+    MembersNeverAnswer,
+    /// A fenced member quarantines its data whatever the newer epoch lacks.
+    FencingDiscardsWrites,
+    /// A member that started without the store never reads it.
+    StoreIgnoredAfterStart,
+    /// Terminating members neither announce their notice nor take turns.
+    TerminationSkipsTurns,
 }
 
 impl Mutant {
     /// All of them, each with the story in which it shows.
-    pub const ALL: [(Self, Story); 45] = [
+    pub const ALL: [(Self, Story); 51] = [
         (Self::UnconditionalWrite, Story::TwoHalves),
         (Self::RestoreOnSilence, Story::PartedSpares),
         (Self::ConstantToken, Story::Straggler),
@@ -156,6 +168,12 @@ impl Mutant {
         (Self::RestoreForgetsSize, Story::Resize),
         (Self::DrainedRejoins, Story::Resize),
         (Self::UpgradeSkipsSnapshot, Story::Upgrade),
+        (Self::HigherRevisionWins, Story::Survivor),
+        (Self::AddressIsProof, Story::Rehearsal),
+        (Self::MembersNeverAnswer, Story::Rehearsal),
+        (Self::FencingDiscardsWrites, Story::Rehearsal),
+        (Self::StoreIgnoredAfterStart, Story::OldImage),
+        (Self::TerminationSkipsTurns, Story::Terminations),
     ];
 
     /// The bug of this name.

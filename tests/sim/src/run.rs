@@ -1,16 +1,12 @@
 //! Runs one seed: the safety phase with faults, then the liveness phase without.
 
-use crate::faults::Fault;
 use crate::faults::stories::Story;
-use crate::host::Host;
+use crate::faults::{Fault, operator};
 use crate::invariants::comes_back::{self, End};
 use crate::mutants::Mutant;
 use crate::setup::Setup;
 use crate::sim::{Event, Sim};
 use crate::store::Access;
-use e2d_core::ending::Next;
-use e2d_core::lineage::{LineageState, Source};
-use e2d_core::operator::Will;
 use std::time::Duration;
 
 /// How long healing may take, in steps of five seconds.
@@ -67,18 +63,20 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     while step < steps {
         // As any init system would.
         (0..sim.hosts.len()).for_each(|h| sim.boot(h));
+        let mut is_slow = false;
         if !matches!(story, Story::Ec2 | Story::Divergence | Story::Upgrade) {
-            operate(&mut sim, step);
+            operator::operate(&mut sim, step);
+            is_slow = operator::quarantine(&mut sim, step);
             crate::resize::operate(&mut sim, step);
         }
         let now = sim.queue.now();
         sim.run_until(now + Duration::from_secs(5));
-        end = comes_back::verdict(&sim, acks);
+        end = comes_back::verdict(&sim, acks, step);
         if end.is_some() {
             break;
         }
         step += 1;
-        if sim.hosts.iter().any(Host::restores) {
+        if is_slow || sim.hosts.iter().any(|host| host.restores() || host.terminating.is_some() && !host.gone) {
             steps = steps.max(step + STEPS_AFTER).min(MOST_STEPS);
         }
     }
@@ -111,33 +109,13 @@ fn mend(sim: &mut Sim) {
     let now = sim.queue.now();
     sim.network.loss = 0;
     sim.network.heal(now);
+    (sim.is_idle, sim.is_ec2_down) = (false, false);
+    crate::rehearsal::end(sim);
     for h in 0..sim.hosts.len() {
         let host = &mut sim.hosts[h];
         (host.access, host.lossy, host.stale, host.tears, host.held) = (Access::Open, false, false, false, false);
         sim.hold(h);
         sim.thaw(h);
         sim.boot(h);
-    }
-}
-
-/// After so many steps without healing an operator gives up what is lost.
-const PATIENCE: usize = 20;
-
-/// What an operator does who finds the cluster paused, or without a majority for long.
-fn operate(sim: &mut Sim, step: usize) {
-    let Some(lineage) = sim.stores[0].lineage() else { return };
-    let is_there = |source: &Source| sim.stores[0].archive(source.archive).is_some();
-    let rests = match lineage.ending.as_ref().map(|ending| ending.next) {
-        None | Some(Next::Rest) => true,
-        Some(Next::GoOn) => false,
-        Some(Next::Restore(source)) => !is_there(&source),
-    };
-    let will = match lineage.state {
-        LineageState::Pausing | LineageState::Paused if rests => Will::Resume,
-        LineageState::Live if step >= PATIENCE && step.is_multiple_of(4) => Will::Recover,
-        _ => return,
-    };
-    if let Some(h) = sim.hosts.iter().position(|host| host.process.is_some()) {
-        sim.queue.after(Duration::from_secs(1), Event::Fault(Fault::Order(h, will, 1)));
     }
 }

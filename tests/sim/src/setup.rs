@@ -62,6 +62,18 @@ impl Setup {
         if is_large { Duration::from_secs(35) + small * 10 } else { small }
     }
 
+    /// Returns whether the hosts are EC2 instances.
+    #[must_use]
+    pub fn has_ec2(&self) -> bool {
+        self.story == Story::Ec2 || (self.story == Story::Any && self.seed % 5 < 2)
+    }
+
+    /// Returns whether the members compare their keyspace hashes.
+    #[must_use]
+    pub fn hashes(&self) -> bool {
+        matches!(self.story, Story::Any | Story::Divergence | Story::Upgrade)
+    }
+
     /// The world that a seed stands for, with a bug put back into it.
     #[must_use]
     pub fn new(seed: u64, mutant: Option<Mutant>) -> Self {

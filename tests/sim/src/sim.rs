@@ -51,6 +51,8 @@ pub enum Event {
     Looked(usize, BootId, u64, Box<Result<StoreView, Trouble>>),
     /// A process records what its etcd has changed.
     Record(usize, BootId),
+    /// A numbered poll of the liveness record, which started at this moment, completes.
+    Liveness(usize, BootId, u64, Moment),
     /// Answers that are durable go out: to whom, to which question.
     Answer(usize, BootId, Peer, u64, Testimony),
     /// An act goes on.
@@ -93,6 +95,10 @@ pub struct Sim {
     pub digest: u64,
     /// The etcd versions.
     pub upgrade: crate::upgrade::Model,
+    /// Whether the client has stopped writing.
+    pub is_idle: bool,
+    /// Whether EC2's API fails.
+    pub is_ec2_down: bool,
     keys: Option<Keyring>,
     started: Moment,
 }
@@ -132,6 +138,8 @@ impl Sim {
             copies: BTreeMap::new(),
             digest: 0xcbf2_9ce4_8422_2325,
             upgrade: crate::upgrade::Model::default(),
+            is_idle: false,
+            is_ec2_down: false,
             keys: Keyring::insecure().ok(),
             setup,
             started,
@@ -162,7 +170,9 @@ impl Sim {
 
     /// Notes the first broken promise.
     pub fn breach(&mut self, promise: &str, what: &str) {
-        if self.broken.is_none() {
+        // See [`crate::rehearsal`].
+        let applies = !self.ledger.taken_over || matches!(promise, "S6" | "S16");
+        if self.broken.is_none() && applies {
             let text = format!("{promise} violated at {:.3} s: {what}", self.elapsed().as_secs_f64());
             self.note(|| text.clone());
             self.broken = Some(text);
@@ -194,14 +204,20 @@ impl Sim {
     #[must_use]
     pub fn gossips(&self, a: usize, b: usize) -> bool {
         let carries = |a: usize, b: usize| a == b || self.network.carries_gossip(a, b);
-        self.hosts[a].runs() && self.hosts[b].runs() && carries(a, b) && carries(b, a)
+        self.share_network(a, b) && carries(a, b) && carries(b, a)
     }
 
     /// Whether the etcds of two machines can talk.
     #[must_use]
     pub fn rafts(&self, a: usize, b: usize) -> bool {
         let carries = |a: usize, b: usize| a == b || self.network.carries_raft(a, b);
-        self.hosts[a].runs() && self.hosts[b].runs() && carries(a, b) && carries(b, a)
+        self.share_network(a, b) && carries(a, b) && carries(b, a)
+    }
+
+    /// Returns whether both hosts run, and in the same copy of the network.
+    fn share_network(&self, a: usize, b: usize) -> bool {
+        let (a, b) = (&self.hosts[a], &self.hosts[b]);
+        a.runs() && b.runs() && a.is_duplicate == b.is_duplicate
     }
 
     /// Whether it has been so for long enough to be known: what passes between two
@@ -228,6 +244,7 @@ impl Sim {
             | Event::Record(h, boot)
             | Event::Look(h, boot, _)
             | Event::Looked(h, boot, ..)
+            | Event::Liveness(h, boot, ..)
             | Event::Answer(h, boot, ..) => (*h, *boot),
             Event::Act(step) if !step.is_on_its_way() => (step.act.host, step.act.boot),
             Event::Act(_) | Event::Arrive(_) | Event::Heartbeat | Event::Client | Event::Fault(_) => {
@@ -253,6 +270,7 @@ impl Sim {
             Event::Record(..) => self.record(h, boot),
             Event::Look(_, _, count) => self.look(h, boot, count),
             Event::Looked(_, _, count, look) => self.looked(h, boot, count, *look),
+            Event::Liveness(_, _, count, at) => crate::liveness::poll(self, h, boot, count, at),
             Event::Answer(_, _, to, id, testimony) => self.answer(h, to, id, &testimony),
             Event::Act(step) => crate::acts::go_on(self, *step),
             _ => {}

@@ -6,6 +6,7 @@
 use crate::raft::{Keys, Write};
 use e2d_core::id::{ArchiveId, ClusterId, Digest, Epoch, Nonce, Revision};
 use e2d_core::lineage::{Lineage, Source};
+use e2d_core::liveness::LivenessRecord;
 use e2d_core::observe::{ArchiveSeen, Others, StoreView, Trouble, Version};
 use e2d_core::retention::{Kept, Recorded, Rules, is_over, superfluous};
 use e2d_core::time::Moment;
@@ -84,6 +85,8 @@ pub struct Store {
     pub newest_verified: BTreeMap<ClusterId, ArchiveId>,
     /// What was recorded of each cluster, in the order of last revisions.
     pub segments: BTreeMap<ClusterId, Vec<Segment>>,
+    /// The liveness record of each cluster.
+    pub liveness: BTreeMap<ClusterId, LivenessRecord>,
     /// The newest backup of another program.
     pub old: Option<Keys>,
 }
@@ -247,16 +250,26 @@ impl Store {
         Some(self.replay(archive, archive.whole.clone(), source.revision, Moment(u64::MAX)))
     }
 
-    /// Returns whether `write` is in a readable backup that outranks a sole survivor's final snapshot: by a higher
-    /// revision or a later term (ADR 13).
+    /// Returns whether a delta or a readable snapshot of a cluster's committed data has this write.
     #[must_use]
-    pub fn outranks(&self, last: &Archive, write: Write) -> bool {
-        let readable = || self.archives.iter().filter(|archive| archive.cluster == last.cluster && !archive.damaged);
-        let has_later_term = readable().any(|archive| archive.seen.term > last.seen.term);
-        readable().any(|archive| {
-            let restored = self.replay(archive, archive.whole.clone(), Revision(i64::MAX), Moment(u64::MAX));
-            restored.writes.contains_key(&write) && (has_later_term || restored.revision > last.seen.revision)
-        })
+    pub fn holds(&self, cluster: ClusterId, write: Write) -> bool {
+        let is_usable = |archive: &&Archive| archive.cluster == cluster && !archive.damaged && !archive.seen.sealed;
+        let deltas = self.segments.get(&cluster).into_iter().flatten();
+        self.archives.iter().filter(is_usable).any(|archive| archive.whole.writes.contains_key(&write))
+            || deltas.flat_map(|delta| &delta.writes).any(|(stored, _)| *stored == write)
+    }
+
+    /// Returns the first revision after `after` at which a snapshot and a delta differ, and the last revision in a delta.
+    #[must_use]
+    pub fn compare(&self, snapshot: &Archive, after: Revision) -> (Option<Revision>, Revision) {
+        let deltas = || self.segments.get(&snapshot.cluster).into_iter().flatten();
+        let differs = |(write, revision): &&(Write, Revision)| {
+            *revision > after
+                && *revision <= snapshot.keys.revision
+                && snapshot.keys.writes.get(write) != Some(revision)
+        };
+        let conflict = deltas().flat_map(|delta| &delta.writes).filter(differs).map(|(_, revision)| *revision).min();
+        (conflict, deltas().map(|delta| delta.last).fold(after, Revision::max))
     }
 
     /// Where the record of a cluster ended at a moment.

@@ -93,6 +93,12 @@ caught! {
     drained_rejoins: DrainedRejoins breaks resize, seed 18;
     upgrade_skips_snapshot: UpgradeSkipsSnapshot breaks S15, seed 0;
     divergence_ignored: DivergenceIgnored breaks S13, seed 0;
+    higher_revision_wins: HigherRevisionWins breaks S3, seed 0;
+    address_is_proof: AddressIsProof breaks S1, seed 0;
+    members_never_answer: MembersNeverAnswer breaks S1, seed 1;
+    fencing_discards_writes: FencingDiscardsWrites breaks S16, seed 2;
+    store_ignored_after_start: StoreIgnoredAfterStart breaks S16, seed 0;
+    termination_skips_turns: TerminationSkipsTurns breaks S4, seed 0;
 }
 
 #[test]

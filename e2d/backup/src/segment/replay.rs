@@ -20,7 +20,7 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
 
 /// How many segments are read at once.
-const AT_ONCE: usize = 16;
+pub(super) const AT_ONCE: usize = 16;
 /// How many bytes they have together, as they lie in the store; a larger one is read alone. As many wait unpacked to be added, or again a single one, while the
 /// next is unpacked.
 const AT_ONCE_BYTES: u32 = 32 * 1024 * 1024;
@@ -121,7 +121,7 @@ pub async fn replay(
     Ok(wanted)
 }
 
-async fn in_thread<T: Send + 'static>(
+pub(super) async fn in_thread<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, DatabaseError> + Send + 'static,
 ) -> Result<T, DatabaseError> {
     let lost = |error: tokio::task::JoinError| Err(BoltError::Io(error.into()).into());
@@ -129,9 +129,9 @@ async fn in_thread<T: Send + 'static>(
 }
 
 /// A segment on its way to the database.
-struct Unpacked {
+pub(super) struct Unpacked {
     name: SegmentName,
-    segment: Segment,
+    pub(super) segment: Segment,
     /// What it takes of the memory for all of them, until it is added.
     room: OwnedSemaphorePermit,
 }
@@ -155,7 +155,7 @@ fn passes(error: &SegmentError) -> Disposition {
 }
 
 /// Reads segments, some at once, and hands them over in their order, until one cannot be had. Ends early when nobody takes them.
-async fn fetch(
+pub(super) async fn fetch(
     store: &Arc<dyn Store>,
     keys: &Keys,
     segments: Vec<(SegmentName, u64)>,

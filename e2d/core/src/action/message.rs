@@ -61,6 +61,9 @@ impl fmt::Display for Action {
             Self::ReadBack { archive } => {
                 write!(f, "verify snapshot {archive}, which is newer than all verified snapshots")
             }
+            Self::CompareDeltas { snapshot, after } => {
+                write!(f, "compare final snapshot {snapshot} with the deltas after revision {after}")
+            }
             Self::Prune => f.write_str("prune expired backups"),
             Self::Drill { archive } => {
                 write!(f, "run a restore drill with snapshot {archive} and its deltas")

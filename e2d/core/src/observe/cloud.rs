@@ -31,6 +31,8 @@ pub struct Cloud {
     /// The availability zones of the discovered instances; `None` until discovery has succeeded.
     pub zones: Option<BTreeSet<String>>,
     pub(crate) unproved: BTreeMap<String, Unproved>,
+    /// The unreachable members' instances that the last successful query listed as running. A failed query keeps them.
+    pub(crate) running: BTreeSet<String>,
     pub(crate) listed_at: Moment,
     pub(crate) error: Option<String>,
 }

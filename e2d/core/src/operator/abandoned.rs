@@ -1,4 +1,5 @@
-//! Ends a restore that lost its initial members, on a node whose older data keeps it from taking over (S16, S21).
+//! Gives up a fenced node's older data: to take over a restore that lost its initial members, or to join an epoch that
+//! lacks some of its writes (S16, S21).
 //!
 //! That data may have writes that the backups lack, so only an operator may give it up.
 
@@ -71,9 +72,25 @@ pub fn find(world: &World) -> Option<Abandoned> {
     (available < needed).then_some(Abandoned { epoch, source, own_epoch: place.epoch, available, needed })
 }
 
-/// Plans to quarantine the local data, so that this node can retry the restore. Refuses unless a fresh read of the
-/// store shows that the backup is restorable, because the local data could otherwise be the only copy.
+/// Describes what [`release`] would give up; `None` if it does not apply.
+#[must_use]
+pub fn consequence(world: &World) -> Option<String> {
+    match fence::consider(world) {
+        Verdict::Wait(Reason::FencedWithWrites { ours, newer, restored, .. }) => {
+            let lost =
+                restored.map_or("its writes".to_owned(), |revision| format!("its writes after revision {revision}"));
+            Some(format!("quarantine this node's data of epoch {ours} and follow epoch {newer}, which lacks {lost}"))
+        }
+        _ => find(world).map(|restore| restore.consequence()),
+    }
+}
+
+/// Plans to quarantine the local data. To retry a restore, it refuses unless a fresh read of the store shows that the
+/// backup is restorable, because the local data could otherwise be the only copy.
 pub fn release(world: &World, by: &str) -> Result<Action, Refused> {
+    if let Verdict::Wait(Reason::FencedWithWrites { ours, newer, .. }) = fence::consider(world) {
+        return Ok(retire(world, &format!("local data is from epoch {ours}, but epoch {newer} is live"), by));
+    }
     let Abandoned { epoch, source, own_epoch, .. } = find(world).ok_or(Refused::NotAbandoned)?;
     let (lineage, _) = world.stored().ok_or_else(|| Refused::Unsafe(store::wait_reason(world)))?;
     if lineage.epoch != epoch || world.store.as_ref().is_none_or(|seen| world.now.since(seen.at) > MAX_READ_AGE) {
@@ -88,7 +105,11 @@ pub fn release(world: &World, by: &str) -> Result<Action, Refused> {
     if let Some(veto) = restore_point::auth_veto(world, source) {
         return Err(Refused::Unsafe(veto));
     }
+    Ok(retire(world, &format!("local data of epoch {own_epoch} blocks the restore into epoch {epoch}"), by))
+}
+
+fn retire(world: &World, why: &str, by: &str) -> Action {
     let by: String = by.chars().take(MAX_BY).collect();
-    let because = format!("local data of epoch {own_epoch} blocks the restore into epoch {epoch}; requested by {by}");
-    Ok(Action::Remember(Box::new(State { phase: Phase::Abandoned, because: Some(because), ..world.state.clone() })))
+    let because = Some(format!("{why}; requested by {by}"));
+    Action::Remember(Box::new(State { phase: Phase::Abandoned, because, ..world.state.clone() }))
 }

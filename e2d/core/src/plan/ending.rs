@@ -7,15 +7,15 @@
 //! every acknowledged write and no other majority can form (Raft, section 5.4). Without such a majority, every recorded
 //! member must be sealed or lost, and the backups may be newer than the disks.
 
-use crate::action::{Action, StopReason};
+use crate::action::{Action, Kind, StopReason};
 use crate::ending::{Ending, Next};
 use crate::id::{ArchiveId, MemberId, NodeId, Nonce};
 use crate::lineage::{Lineage, LineageState, Pinned, Recorded, Source};
 use crate::memory::{Phase, State};
 use crate::observe::{ArchiveSeen, DataDir, Version, World};
-use crate::query::{loss, node_state, nonces, restore_point, store};
+use crate::query::{challenge, loss, node_state, nonces, restore_point, store};
 use crate::reason::Reason;
-use crate::step::{retire, stagger};
+use crate::step::{retire, stagger, survivor};
 use crate::verdict::Verdict;
 use crate::word::{DataFault, EtcdWord, Log, Word};
 use crate::{quorum, safety};
@@ -168,8 +168,9 @@ fn finish_pause(world: &World, lineage: &Lineage, version: &Version) -> Verdict 
     let archive = match newest(&sealed) {
         Some(newest) if Some(newest.node) != world.node() => return Verdict::Wait(Reason::Keeps(newest.node)),
         Some(newest) => match kept(world, newest) {
-            Some(archive) if has_won(&sealed) && !is_rolled_back(world, lineage, newest) => Ok(archive),
-            Some(archive) => furthest(world, lineage, Some(archive).filter(|_| !is_outvoted(world, newest.log))),
+            Some(archive) if has_won(&sealed) && !is_rolled_back(world, lineage, newest) => Ok(survivor::pin(archive)),
+            Some(archive) => survivor::covers_backups(world, lineage, archive)
+                .and_then(|covers| furthest(world, lineage, covers.then(|| survivor::pin(archive)))),
             None => return Verdict::Act(Action::Conserve),
         },
         // No disk is readable, so only the backups remain.
@@ -178,10 +179,9 @@ fn finish_pause(world: &World, lineage: &Lineage, version: &Version) -> Verdict 
     let archive = match (archive, lineage.ending.as_ref().map(|ending| &ending.next)) {
         (Ok(archive), _) => archive,
         // The operator has chosen another snapshot.
-        (
-            Err(Verdict::Wait(Reason::ArchiveClosed(_) | Reason::SnapshotDamaged { .. })),
-            Some(Next::Restore(Source { archive, epoch, revision, .. })),
-        ) => Pinned { archive: *archive, epoch: *epoch, revision: *revision },
+        (Err(verdict), Some(Next::Restore(Source { archive, epoch, revision, .. }))) if is_stuck(world, &verdict) => {
+            Pinned { archive: *archive, epoch: *epoch, revision: *revision }
+        }
         (Err(verdict), _) => return verdict,
     };
     let (nonce, _) = nonces(world);
@@ -199,12 +199,17 @@ fn furthest(world: &World, lineage: &Lineage, kept: Option<Pinned>) -> Result<Pi
     }
 }
 
-/// Returns whether a snapshot has a later term than this disk. It then has every committed entry, and the disk's extra
-/// entries were rejected.
-fn is_outvoted(world: &World, log: &Log) -> bool {
-    let place = world.state.place;
-    let taken = place.iter().flat_map(|place| world.store_view().into_iter().flat_map(|view| view.taken_of(place)));
-    taken.map(|archive| archive.term).any(|term| term > log.term)
+/// Returns whether the latest restore point cannot be chosen without an operator.
+fn is_stuck(world: &World, verdict: &Verdict) -> bool {
+    match verdict {
+        Verdict::Wait(Reason::ArchiveClosed(_) | Reason::SnapshotDamaged { .. } | Reason::BackupsConflict { .. }) => {
+            true
+        }
+        Verdict::Act(Action::CompareDeltas { .. }) => {
+            world.failures.get(&Kind::CompareDeltas).is_some_and(|failure| failure.count >= 3)
+        }
+        _ => false,
+    }
 }
 
 /// Resumes a paused epoch in place if a majority of its disks is available, otherwise from its final snapshot.
@@ -369,8 +374,10 @@ fn is_over(world: &World, lineage: &Lineage, sealed: &[Sealed<'_>]) -> Result<()
             return Err(Reason::WordsMissing(vec![node]));
         }
         loss::all_gone(world, lineage)?;
+        challenge::confirm(world, lineage, challenge::declared_lost(lineage))?;
         // A member declared lost may be running, and stops when it reads the store.
-        let proved = loss::all_gone(world, &Lineage { ending: None, ..lineage.clone() }).is_ok();
+        let proved = loss::all_gone(world, &Lineage { ending: None, ..lineage.clone() }).is_ok()
+            && challenge::confirm(world, lineage, &[]).is_ok();
         let remaining = STOPS_WITHIN.saturating_sub(world.now.since(world.lineage_since));
         return if proved || remaining.is_zero() { Ok(()) } else { Err(Reason::LostMayLive { remaining }) };
     }
@@ -383,7 +390,7 @@ fn is_over(world: &World, lineage: &Lineage, sealed: &[Sealed<'_>]) -> Result<()
 }
 
 /// Returns the verified snapshot that matches this disk exactly.
-fn kept(world: &World, disk: &Sealed<'_>) -> Option<Pinned> {
+fn kept<'a>(world: &'a World, disk: &Sealed<'_>) -> Option<&'a ArchiveSeen> {
     let place = world.state.place?;
     let holds_all = |archive: &&ArchiveSeen| {
         let log = (archive.term, archive.index) == (disk.log.term, disk.log.index);
@@ -391,8 +398,7 @@ fn kept(world: &World, disk: &Sealed<'_>) -> Option<Pinned> {
         let is_tested = archive.sealed || disk.word.data_fault != DataFault::Suspected;
         archive.node == disk.node && archive.is_of(&place) && archive.verified && log && is_tested
     };
-    let archive = world.store_view()?.archives.iter().rev().find(holds_all)?;
-    Some(Pinned { archive: archive.id, epoch: archive.epoch, revision: archive.revision })
+    world.store_view()?.archives.iter().rev().find(holds_all)
 }
 
 /// Returns the time since the lineage object or any peer last changed.

@@ -6,12 +6,12 @@
 use crate::action::Action;
 use crate::id::{ClusterId, Epoch, LineageId, Nonce};
 use crate::layout::Layout;
-use crate::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState, Pinned, Source};
-use crate::observe::{ArchiveSeen, StoreView, World};
+use crate::lineage::{Claim, ClaimKind, FORMAT, Lineage, LineageState, Source};
+use crate::observe::{StoreView, World};
 use crate::query::store::LostLineage;
 use crate::query::{candidates, loss, restore_point, store};
 use crate::reason::Reason;
-use crate::step::next_epoch;
+use crate::step::{next_epoch, survivor};
 use crate::verdict::Verdict;
 use crate::word::{StoreWord, Word};
 
@@ -36,7 +36,13 @@ pub fn consider(world: &World) -> Verdict {
     if let Some((node, theirs)) = world.words().find_map(|(node, word)| Some((node, theirs(word)?))) {
         return Verdict::Wait(Reason::StoreNotShared { node, theirs });
     }
-    let Some(past) = past(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
+    let Some(mut past) = past(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
+    let pinned = past.pinned.and_then(|pinned| view.archives.iter().find(|archive| archive.id == pinned.archive));
+    match pinned.map(|snapshot| survivor::covers_backups(world, &past, snapshot)) {
+        Some(Err(verdict)) => return verdict,
+        Some(Ok(false)) => past.pinned = None,
+        Some(Ok(true)) | None => {}
+    }
     let found = loss::all_reported(world).and_then(|()| restore_point::latest(world, &past));
     let (source, warning) = match found {
         Ok(found) => found,
@@ -88,6 +94,6 @@ fn past(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
         etcd: None,
     };
     // A final snapshot counts only if it is pinned.
-    let pinned = newest.map(|&ArchiveSeen { id, epoch, revision, .. }| Pinned { archive: id, epoch, revision });
+    let pinned = newest.map(survivor::pin);
     Some(Lineage { epoch, ending: None, pinned, ..known.unwrap_or_else(told) })
 }

@@ -11,7 +11,7 @@ use crate::lineage::{Lineage, LineageState, Recorded};
 use crate::memory::Phase;
 use crate::observe::World;
 use crate::query::membership::Fellows;
-use crate::query::{loss, membership, node_state, nonces, store};
+use crate::query::{challenge, loss, membership, node_state, nonces, store};
 use crate::reason::Reason;
 use crate::step::stagger;
 use crate::time::Moment;
@@ -58,6 +58,9 @@ pub fn consider(world: &World) -> Verdict {
     let stood = world.now.since(proofs.into_iter().max().unwrap_or(world.now).max(world.lineage_since));
     if stood < due {
         return Verdict::Wait(Reason::MajorityLost { remaining: due.saturating_sub(stood) });
+    }
+    if let Err(reason) = challenge::confirm(world, lineage, &[]) {
+        return Verdict::Wait(reason);
     }
     // The operator may be about to bring the members back.
     if let Some(hold) = &world.hold {

@@ -1,14 +1,15 @@
 //! Starts a new epoch from one backup after the previous epoch has ended (S3, S7, S15).
 //!
 //! Either every recorded member is proved lost, sealed or empty, which a timeout never shows, and no reachable node has
-//! data. Or the paused lineage object names the backup (see [`super::ending`]).
+//! data, and members that look replaced have failed a [challenge](crate::liveness). Or the paused lineage object
+//! names the backup (see [`super::ending`]).
 
 pub use crate::query::restore_point::bump;
 
 use crate::lineage::LineageState;
 use crate::memory::Phase;
 use crate::observe::{DataDir, World};
-use crate::query::{loss, restore_point, store};
+use crate::query::{challenge, loss, restore_point, store};
 use crate::reason::Reason;
 use crate::step::next_epoch;
 use crate::verdict::Verdict;
@@ -41,7 +42,8 @@ pub fn consider(world: &World) -> Verdict {
         }
         None => loss::all_gone(world, lineage).and_then(|gone| {
             let (source, warning) = restore_point::latest(world, lineage)?;
-            Ok((source, gone.into_iter().chain(warning).collect()))
+            let unanswered = challenge::confirm(world, lineage, &[])?;
+            Ok((source, gone.into_iter().chain(unanswered).chain(warning).collect()))
         }),
     };
     let (source, evidence) = match proved {

@@ -131,6 +131,7 @@ fn failed(world: &World) -> Option<Nonce> {
 pub fn look_every(world: &World) -> Duration {
     let settled = world.state.phase == Phase::Member
         && world.serves()
+        && world.store.is_some()
         && world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
     // A resume is announced through gossip.
     let rests = world.lineage().is_some_and(|lineage| {

@@ -96,6 +96,10 @@ impl Reason {
             Self::DefragWasSlow { .. } => Code::DefragSlow,
             Self::NoDrillWithout(_) => Code::DrillPostponed,
             Self::NoRoomToRestore { .. } => Code::InsufficientDiskSpace,
+            Self::ChallengePending { .. } => Code::ChallengePending,
+            Self::ClusterAlive { .. } => Code::ClusterAlive,
+            Self::FencedWithWrites { .. } => Code::FencedWithWrites,
+            Self::BackupsConflict { .. } => Code::BackupsConflict,
             Self::Drained => Code::NodeDrained,
             Self::Resizing(_) => Code::ResizeInProgress,
             Self::Held(_) => Code::HoldActive,
@@ -139,10 +143,14 @@ impl Reason {
             | Self::Paused { epoch, .. }
             | Self::LineageStands { epoch, .. }
             | Self::NewerEpochKnown { epoch, .. }
+            | Self::ChallengePending { epoch, .. }
+            | Self::ClusterAlive { epoch, .. }
+            | Self::FencedWithWrites { newer: epoch, .. }
             | Self::NewerEpochForms(epoch)
             | Self::ClaimsConflict(epoch) => epoch.to_string(),
             Self::ArchiveMissing(snapshot)
             | Self::ArchiveIsAhead { archive: snapshot, .. }
+            | Self::BackupsConflict { snapshot, .. }
             | Self::SnapshotDamaged { snapshot, .. } => snapshot.to_string(),
             Self::ArchiveClosed(snapshot) => format!("{} {}", snapshot.epoch, snapshot.revision),
             Self::OtherLineageStored { theirs: lineage, .. } | Self::NothingToFollow(lineage) => lineage.to_string(),

@@ -18,6 +18,38 @@ impl fmt::Display for Reason {
             Self::Upgrade(condition) => f.write_str(&condition.message),
             Self::Drained => f.write_str("this node is drained; `e2d drain --undo --yes` lets it join again"),
             Self::Resizing(why) => write!(f, "the resize or drain is waiting: {why}"),
+            Self::ChallengePending { epoch, remaining } => write!(
+                f,
+                "new machines have the addresses of members of epoch {epoch}; waiting {} s for those members to \
+                 answer through the backup store, in case they are running in another network",
+                remaining.as_secs()
+            ),
+            Self::ClusterAlive { epoch, evidence } => write!(
+                f,
+                "refusing to replace epoch {epoch}, because the cluster is running in another network that uses \
+                 the same addresses: {evidence}"
+            ),
+            Self::FencedWithWrites { ours, newer, revision, restored } => {
+                write!(f, "etcd is stopped because epoch {newer} has replaced epoch {ours}; keeping the local data")?;
+                if let Some(revision) = revision {
+                    write!(f, " at revision {revision}")?;
+                }
+                match restored {
+                    Some(restored) => write!(f, ", because the newer epoch lacks the writes after revision {restored}"),
+                    None => f.write_str(", because the newer epoch was restored from an earlier one"),
+                }
+            }
+            Self::BackupsConflict { snapshot, revision, last_delta, left } => {
+                write!(
+                    f,
+                    "the surviving disk, saved as snapshot {snapshot}, lacks acknowledged writes from revision \
+                     {revision} on; deltas hold them up to revision {last_delta}, but "
+                )?;
+                match left {
+                    Some(left) => write!(f, "their chain is broken after revision {left}"),
+                    None => f.write_str("there is no snapshot to apply them to"),
+                }
+            }
             Self::DataNotSeen => f.write_str("the data directory has not been inspected yet"),
             Self::DataUnseen(error) => write!(f, "cannot inspect the data directory: {error}"),
             Self::DataUnreadable(error) => write!(

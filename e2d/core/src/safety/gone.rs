@@ -43,9 +43,14 @@ pub(super) fn succeed(
         let since = world.peers.get(&successor).map_or(world.now, |peer| peer.steady_since);
         return Some((format!("node {successor} retired its former ID {node}"), since));
     }
-    if let Some((machine, since)) = ended(world, node, before) {
-        return Some((format!("EC2 instance {machine} of node {node} is terminated"), since));
-    }
+    let replaced = replaced(world, node, peer_url, before);
+    let Some((machine, since)) = ended(world, node, before) else { return replaced };
+    let since = replaced.map_or(since, |(_, earlier)| since.min(earlier));
+    Some((format!("EC2 instance {machine} of node {node} is terminated"), since))
+}
+
+/// Returns the proof that another disk has a disk's address, and since when.
+fn replaced(world: &World, node: NodeId, peer_url: &str, before: Option<&Recorded>) -> Option<(String, Moment)> {
     // A VPC in another account or region can have the same private addresses.
     let launches = before.and_then(|before| before.launch.as_ref()).zip(world.me.launch.as_ref());
     if launches.is_some_and(|(recorded, own)| !recorded.shares_region(own)) {
@@ -57,6 +62,33 @@ pub(super) fn succeed(
     }
     let (successor, peer) = standing_at(world, peer_url, before).find(|(id, _)| *id != node)?;
     Some((format!("node {successor} replaced node {node} at {peer_url}"), peer.steady_since))
+}
+
+/// Returns whether a member is proved gone only by another machine at its address. A copy of the network would look the
+/// same, so a new epoch needs a challenge too (see [`crate::liveness`]).
+pub(crate) fn rests_on_address(world: &World, member: &Recorded) -> bool {
+    prove_gone(world, member.node, &member.peer_url, Some(member)).is_some() && !is_gone_without_address(world, member)
+}
+
+/// Returns whether a member's ID is retired, its instance is terminated, or its own machine runs another disk.
+pub(crate) fn is_gone_without_address(world: &World, member: &Recorded) -> bool {
+    let Some(node) = member.node else { return false };
+    let is_retired = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&node))
+        || world.words().any(|(_, word)| word.former.contains(&node));
+    let is_terminated = member.instance.as_ref().is_some_and(|instance| world.ended.contains_key(instance));
+    // Instances that were launched from one image can share a machine ID.
+    let is_same_machine = |machine: &str, instance: Option<&String>| match &member.instance {
+        Some(recorded) => instance == Some(recorded),
+        None => !machine.is_empty() && member.machine.as_deref() == Some(machine),
+    };
+    let me = &world.me;
+    let is_here = world.node() != Some(node)
+        && stands_here(world, &member.peer_url, Some(member))
+        && is_same_machine(&me.machine, me.instance.as_ref());
+    let mut others = standing_at(world, &member.peer_url, Some(member)).filter(|(other, _)| *other != node);
+    let is_there =
+        |peer: &Peer| peer.word.as_ref().is_some_and(|word| is_same_machine(&word.machine, word.instance.as_ref()));
+    is_retired || is_terminated || is_here || others.any(|(_, peer)| is_there(peer))
 }
 
 /// Whether the cloud says that a silent disk's machine is gone. One that was mounted may outlive it, and be on its way to another.

@@ -48,7 +48,8 @@ fn is_accounted_for(world: &World, member: &Recorded, seq: u64) -> bool {
         let sealed = node == old && word.phase == Phase::Sealed && word.seal == Some(seq);
         word.former.contains(&old) || stands || sealed
     };
-    mine || here || world.words().any(told)
+    let terminated = member.instance.as_ref().is_some_and(|instance| world.ended.contains_key(instance));
+    mine || here || terminated || world.words().any(told)
 }
 
 /// Who could be a founder: ourselves, and who is in sight and says that it is free.

@@ -87,7 +87,7 @@ fn survivor_of_none(live: &Lineage, shown: Vec<ArchiveSeen>) -> World {
         let told = Word { known: Some(known(live)), store: StoreWord::Lineage(live.lineage), ..word(n, node(n + 40)) };
         meet(&mut world, n, told, Duration::from_hours(1));
     }
-    world
+    crate::worlds::unanswered(&world)
 }
 
 fn restores(world: &World) -> Option<(Epoch, i64)> {

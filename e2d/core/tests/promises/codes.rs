@@ -38,6 +38,7 @@ fn code_names_are_stable() {
         UpgradeInProgress UpgradeBlocked UpgradeHalted UpgradeUnsupported UpgradeStepFailed EtcdVersionMissing
         EtcdVersionIncompatible
         SnapshotFailed SnapshotVerifyFailed PruneFailed DrillFailed StartupRefused
+        ChallengePending ClusterAlive FencedWithWrites BackupsConflict EpochUnconfirmed
     }
 }
 

@@ -107,7 +107,7 @@ fn late_founders_do_not_wait_for_one_another() {
         for n in [4, 5] {
             meet(&mut world, n, successor(&live, n), HOUR);
         }
-        claims(&world)
+        claims(&worlds::unanswered(&world))
     };
     assert!(restores(Past::NeverRan) && !restores(Past::Ran));
 }
@@ -153,7 +153,7 @@ fn a_disk_may_be_on_its_way_to_another_machine() {
             let told = Word { machine: machine(n, &told.machine), mounted, ..told };
             meet(&mut world, n, told, Duration::from_mins(minutes));
         }
-        claims(&world)
+        claims(&worlds::unanswered(&world))
     };
     assert!(restores(1, false, true) && restores(1, true, true), "a disk is there, and it is another");
     assert!(!restores(4, false, false) && restores(6, false, false));

@@ -71,7 +71,10 @@ fn gone(world: &World, member: &Member) -> bool {
         let stands = peer.word.as_ref().is_some_and(|word| word.peer_url == member.peer_url);
         id != old && direct && stands && member.peer_url.contains(&peer.addr.ip().to_string())
     });
-    mine || told || here || successor
+    let instance = world.lineage().and_then(|lineage| lineage.recorded(old)?.instance.as_ref());
+    let is_silent = world.peers.get(&old).is_none_or(|peer| !peer.alive);
+    let terminated = is_silent && instance.is_some_and(|instance| world.ended.contains_key(instance));
+    mine || told || here || successor || terminated
 }
 
 fn silent_in_gossip(world: &World, member: &Member) -> bool {

@@ -21,6 +21,7 @@ pub(crate) fn lost_lineage(choices: &mut Choices<'_>, size: usize) -> World {
     let mut world = worlds::quiet(size, true);
     let archives = vec![archive(&older, 900, node(1), true), archive(&past, 50, node(1), true), kept];
     worlds::see_store(&mut world, None, archives);
+    world.compared(kept.id, None, Revision(50));
     for n in 2..=size {
         let told = Word { store: StoreWord::ArchivesOnly, ..word(n, node(n)) };
         meet(&mut world, n, told, Duration::from_secs(30));
@@ -98,6 +99,14 @@ fn a_lost_lineage_is_gone_on_with_by_order() {
     assert!(Lineage::decode(&next.encode("")).is_ok());
     world.policy.follows = None;
     assert!(does(&world).contains("(OrphanedBackups)"));
+}
+
+/// S3: the epoch may have continued after that final snapshot, with other writes at the same revisions.
+#[test]
+fn a_final_snapshot_that_contradicts_the_deltas_is_not_followed() {
+    let (mut world, kept) = lost();
+    world.compared(kept.id, Some(Revision(50)), Revision(50));
+    assert!(follows(&world).unwrap().claim.source.is_some_and(|source| source.archive != kept.id));
 }
 
 /// S2: what is not there is not begun anew.

@@ -9,6 +9,7 @@
 
 use crate::choices::{cases, scenes};
 use crate::losses::{self, Loss};
+use crate::situations::{ALL, grow};
 use e2d_core::action::{Action, Kind};
 use e2d_core::id::{MemberId, NodeId};
 use e2d_core::lineage::LineageState;
@@ -186,7 +187,7 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     if loss == Loss::Counters && member.learner && members.iter().filter(|member| !member.learner).count() == 1 {
         return Some("a learner has no vote; beside a single voter nothing else shows that the counters were read");
     }
-    if (of_gossip || hearing) && proved(&noted(world), members, member) {
+    if (of_gossip || hearing || loss == Loss::Terminated) && proved(&noted(world), members, member) {
         return Some("the proof of its death was complete; something else was in the way");
     }
     if hearing && concerns(loss, id) && gossip_is_silent(world, member) {
@@ -269,23 +270,35 @@ fn etcd_is_silent(world: &World, member: &Member) -> bool {
     world.now.since(last.max(*since).max(listened)) >= world.policy.replace_after
 }
 
+/// Checks that no single loss of an observation brings out a danger.
+fn check(world: &World) -> Result<(), String> {
+    let mut full = intended(world);
+    // A note that failed is tried again, and what it was in the way of follows.
+    let mut noted = world.clone();
+    for kind in [Kind::Recall, Kind::Remember] {
+        noted.succeeded(kind);
+    }
+    full.dangers.extend(intended(&noted).dangers);
+    for (loss, less) in losses::all(world) {
+        let is_new = |danger: &Danger| !full.dangers.contains(danger) && excuse(world, &full, loss, *danger).is_none();
+        if let Some(danger) = intended(&less).dangers.into_iter().find(is_new) {
+            return Err(format!("without {loss:?} it does {danger:?}:\n{}", plan::plan(&less).report));
+        }
+    }
+    Ok(())
+}
+
+#[test]
+fn losing_an_initial_member_is_not_progress() {
+    let world = grow(ALL, &[0, 3, 0, 0, 1, 13, 99, 0, 0, 0, 99, 0, 0, 0, 0, 99, 0, 0, 0, 0, 13, 0, 13, 2, 4]);
+    assert_eq!(check(&world), Ok(()));
+}
+
 proptest! {
     #![proptest_config(cases(60_000))]
 
     #[test]
     fn ignorance_never_acts(scene in scenes()) {
-        let mut full = intended(&scene.0);
-        // A note that failed is tried again, and what it was in the way of follows.
-        let mut noted = scene.0.clone();
-        for kind in [Kind::Recall, Kind::Remember] {
-            noted.succeeded(kind);
-        }
-        full.dangers.extend(intended(&noted).dangers);
-        for (loss, less) in losses::all(&scene.0) {
-            for danger in intended(&less).dangers {
-                let allowed = full.dangers.contains(&danger) || excuse(&scene.0, &full, loss, danger).is_some();
-                prop_assert!(allowed, "without {loss:?} it does {danger:?}:\n{}", plan::plan(&less).report);
-            }
-        }
+        check(&scene.0).map_err(TestCaseError::fail)?;
     }
 }

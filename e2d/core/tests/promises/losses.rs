@@ -1,9 +1,11 @@
 //! Drops or ages one observation at a time.
 //!
 //! Ageing moves the timestamp back and keeps the value. Never dropped: persistent state, this process's own actions
-//! (`raised`, `promised`, `launched`, `sponsored`), etcd's exit cause, operator requests and the listening start time.
+//! (`raised`, `promised`, `launched`, `sponsored`), etcd's exit cause and crash count, operator requests, termination
+//! notices and the listening start time.
 
-use e2d_core::id::{MemberId, NodeId};
+use e2d_core::id::{ArchiveId, ClusterId, Digest, MemberId, NodeId, Revision};
+use e2d_core::liveness::LivenessRecord;
 use e2d_core::observe::{Accord, Peer, World};
 use e2d_core::time::Moment;
 use std::time::Duration;
@@ -43,6 +45,16 @@ pub(crate) enum Loss {
     Hearsay(NodeId),
     Fellows,
     Clone,
+    Instances,
+    Terminated,
+    Zones,
+    Liveness,
+    DiskRevision,
+    Comparison,
+    Versions,
+    Auth,
+    Stall,
+    FreeSpace,
 }
 
 const AGES: [Duration; 3] = [Duration::from_secs(2), Duration::from_secs(40), Duration::from_hours(2)];
@@ -73,6 +85,16 @@ pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
     lose(Loss::Interview, &|world| world.interview = None);
     lose(Loss::Fellows, &|world| world.recall.members.clear());
     lose(Loss::Clone, &|world| world.clone_at = None);
+    lose(Loss::Instances, &|world| world.see_instances(Err("throttled".to_owned())));
+    lose(Loss::Terminated, &|world| world.ended.clear());
+    lose(Loss::Zones, &|world| world.cloud.zones = None);
+    lose(Loss::Liveness, &|world| world.see_liveness(ClusterId(0), world.now, Ok(LivenessRecord::default())));
+    lose(Loss::DiskRevision, &|world| world.see_disk_revision(None));
+    lose(Loss::Comparison, &|world| world.compared(ArchiveId(Digest([0; 32])), None, Revision(0)));
+    lose(Loss::Versions, &|world| world.etcd.server = None);
+    lose(Loss::Auth, &|world| world.etcd.auth = None);
+    lose(Loss::Stall, &|world| world.etcd.stalled = Duration::ZERO);
+    lose(Loss::FreeSpace, &|world| world.free_bytes = None);
     for age in AGES {
         lose(Loss::StoreAge, &|world| world.store.iter_mut().for_each(|seen| older(&mut seen.at, age)));
         lose(Loss::TroubleAge, &|world| world.trouble.iter_mut().for_each(|seen| older(&mut seen.at, age)));

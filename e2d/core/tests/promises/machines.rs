@@ -33,10 +33,14 @@ fn beside_a_lone_node(machine: &str, at: &str, recorded: &str) -> World {
 fn a_loopback_address_is_every_machines_own() {
     for at in ["http://127.0.0.1:2380", "http://[::1]:2380", "http://localhost:2380"] {
         assert!(claims(&beside_a_lone_node("m1", at, "m1")), "{at}");
-        assert!(!claims(&beside_a_lone_node("m2", at, "m1")), "{at}: the member may serve on its own machine");
-        assert!(!claims(&beside_a_lone_node("", at, "")), "{at}: nobody knows which machine");
+        assert!(
+            !claims(&worlds::unanswered(&beside_a_lone_node("m2", at, "m1"))),
+            "{at}: the member may serve on its own machine"
+        );
+        assert!(!claims(&worlds::unanswered(&beside_a_lone_node("", at, ""))), "{at}: nobody knows which machine");
     }
-    assert!(claims(&beside_a_lone_node("m2", &url(1), "m1")), "an address of the network is one machine's");
+    let replaced = beside_a_lone_node("m2", &url(1), "m1");
+    assert!(claims(&worlds::unanswered(&replaced)) && !claims(&replaced), "a routable address needs a challenge");
 }
 
 /// S13 S17: members that run without e2d cannot be asked, and keep nobody who can from starting.

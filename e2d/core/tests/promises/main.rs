@@ -9,6 +9,8 @@ mod backups;
 #[cfg(test)]
 mod births;
 #[cfg(test)]
+mod challenges;
+#[cfg(test)]
 mod changes;
 mod choices;
 #[cfg(test)]
@@ -22,7 +24,11 @@ mod ec2;
 #[cfg(test)]
 mod endings;
 #[cfg(test)]
+mod environment;
+#[cfg(test)]
 mod evictions;
+#[cfg(test)]
+mod fencing;
 #[cfg(test)]
 mod follows;
 #[cfg(test)]
@@ -58,6 +64,8 @@ mod sentences;
 mod situations;
 #[cfg(test)]
 mod starts;
+#[cfg(test)]
+mod survivors;
 #[cfg(test)]
 mod upgrades;
 #[cfg(test)]

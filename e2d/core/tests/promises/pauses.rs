@@ -17,7 +17,7 @@ use std::time::Duration;
 const MINUTE: Duration = Duration::from_mins(1);
 
 /// An epoch of three that ends.
-fn ended(state: LineageState, next: Next) -> Lineage {
+pub(crate) fn ended(state: LineageState, next: Next) -> Lineage {
     let mut lineage = lineage(3, 1, state, ClaimKind::Birth);
     lineage.ending = Some(Ending { next, lost: vec![], by: "somebody".to_owned(), automatic: false });
     let kept = archive(&lineage, 80, node(2), true);
@@ -31,7 +31,7 @@ fn members(lineage: &Lineage) -> Vec<MemberId> {
 }
 
 /// Machine 1, whose sealed disk ends with this entry.
-fn sealed(lineage: &Lineage, index: u64) -> World {
+pub(crate) fn sealed(lineage: &Lineage, index: u64) -> World {
     let mut world = worlds::settled(lineage, Phase::Sealed);
     world.state.seal = Some(lineage.seq);
     if let Some(DataDir::Member(data)) = &mut world.data {
@@ -55,14 +55,14 @@ fn meet_sealed(world: &mut World, lineage: &Lineage, n: usize, index: u64) {
     meet(world, n, told, MINUTE);
 }
 
-fn writes(world: &World) -> Option<Lineage> {
+pub(crate) fn writes(world: &World) -> Option<Lineage> {
     match plan::plan(world).node {
         Some(Action::WriteLineage { lineage, .. }) => Some(*lineage),
         _ => None,
     }
 }
 
-fn waits(world: &World) -> Option<Reason> {
+pub(crate) fn waits(world: &World) -> Option<Reason> {
     let lines = plan::plan(world).report.lines;
     lines.into_iter().find_map(|line| if let Verdict::Wait(reason) = line.verdict { Some(reason) } else { None })
 }
@@ -427,6 +427,7 @@ fn a_later_election_outvotes_a_lone_disk() {
         let mut world = sealed(&pausing, 900);
         let other = ArchiveSeen { term, ..archive(&pausing, 88, node(2), true) };
         see_store(&mut world, Some(&pausing), vec![other, kept]);
+        world.compared(kept.id, None, other.revision);
         let pinned = writes(&world).unwrap().pinned.unwrap();
         assert_eq!((pinned.archive, pinned.revision), (wins.id, wins.revision), "term {term}");
     }

@@ -143,9 +143,13 @@ fn number(reason: &Reason) -> usize {
         Reason::Drained => 78,
         Reason::Resizing(_) => 79,
         Reason::Upgrade(_) => 77,
+        Reason::ChallengePending { .. } => 81,
+        Reason::ClusterAlive { .. } => 82,
+        Reason::FencedWithWrites { .. } => 83,
+        Reason::BackupsConflict { .. } => 84,
     }
 }
-const REASONS: usize = 81;
+const REASONS: usize = 85;
 
 /// Each reason, and the values that its sentence must name.
 #[expect(clippy::too_many_lines, reason = "one entry per reason")]
@@ -258,6 +262,26 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
         (Reason::Alive(member), text(&[&member])),
         (Reason::NotDefragmented { member, because: said() }, text(&[&member, &said()])),
         (Reason::DefragWasSlow { member, took: Duration::from_secs(7) }, text(&[&member, &7])),
+        (Reason::ChallengePending { epoch, remaining: Duration::from_secs(12) }, text(&[&epoch, &12])),
+        (Reason::ClusterAlive { epoch, evidence: said() }, text(&[&epoch, &said()])),
+        (
+            Reason::FencedWithWrites {
+                ours: epoch,
+                newer: Epoch(8),
+                revision: Some(Revision(91)),
+                restored: Some(Revision(52)),
+            },
+            text(&[&epoch, &8, &91, &52]),
+        ),
+        (
+            Reason::BackupsConflict {
+                snapshot: ArchiveId(Digest([7; 32])),
+                revision: Revision(52),
+                last_delta: Revision(91),
+                left: Some(Revision(48)),
+            },
+            text(&[&"0707", &52, &91, &48]),
+        ),
         (Reason::Drained, vec![]),
         (Reason::Resizing(said()), vec![said()]),
         (Reason::SpaceIsFreed, vec![]),
@@ -357,6 +381,7 @@ fn acts() -> Vec<(Action, Vec<String>)> {
         (Action::LiftAlarm { members: vec![MemberId(0xabc), MemberId(7)] }, text(&[&MemberId(0xabc), &MemberId(7)])),
         (Action::Conserve, vec![]),
         (Action::ReadBack { archive }, text(&[&archive])),
+        (Action::CompareDeltas { snapshot: archive, after: Revision(71) }, text(&[&archive, &71])),
         (Action::Import, vec![]),
         (Action::Drill { archive }, text(&[&archive])),
         (stop(StopReason::Sealing(Epoch(2))), text(&[&"epoch 2"])),

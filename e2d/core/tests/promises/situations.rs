@@ -1,12 +1,12 @@
 //! Generators of realistic worlds for the property tests.
 
 use crate::choices::Choices;
-use crate::noise;
 use crate::upkeep::crowded;
 use crate::worlds::{
     LINEAGE, NOW, addr, ago, archive, disk, follow, founder, known, leader, lineage, meet, member_word, name, node,
     offer, place, quiet, see_store, settled, url, word,
 };
+use crate::{environment, noise};
 use e2d_core::ending::{Ending, Next};
 use e2d_core::id::{BootId, ClusterId, Epoch, LineageId, MemberId, Nonce, Revision};
 use e2d_core::interview::{Interview, Testimony};
@@ -55,6 +55,9 @@ pub(crate) fn grow(situations: &[Situation], numbers: &[u16]) -> World {
     let mut world = situations[situation](choices, size);
     for _ in 0..choices.one_of(&[0, 0, 1, 1, 2, 3, 5]) {
         noise::disturb(choices, &mut world);
+    }
+    for _ in 0..choices.one_of(&[0, 0, 0, 1, 2, 3]) {
+        environment::disturb(choices, &mut world);
     }
     world
 }

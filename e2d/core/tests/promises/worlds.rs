@@ -3,6 +3,7 @@
 use e2d_core::id::{ArchiveId, BootId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use e2d_core::layout::Layout;
 use e2d_core::lineage::{Claim, ClaimKind, FORMAT, Founder, Lineage, LineageState, Recorded, Source};
+use e2d_core::liveness::{self, LivenessRecord};
 use e2d_core::memory::{Heard, Identity, Phase, Place, Recall, State};
 use e2d_core::observe::{
     ArchiveSeen, DataDir, DiskData, Gate, Me, Member, Peer, Policy, Process, Seen, Status, StoreView, Version, World,
@@ -220,6 +221,7 @@ pub(crate) fn settled(lineage: &Lineage, phase: Phase) -> World {
     world.state = State { phase, place: Some(place(lineage, 1)), start: 1, ran: true, opened, ..State::default() };
     world.state.home = (phase == Phase::Member).then(|| world.me.peer_url.clone());
     (world.data, world.free_bytes) = (Some(disk(&place(lineage, 1))), Some(100 << 30));
+    world.see_disk_revision(Some(Revision(40)));
     see_store(&mut world, Some(lineage), vec![]);
     world
 }
@@ -284,4 +286,16 @@ pub(crate) fn offer(lineage: &Lineage, n: usize, member: MemberId) -> Invitation
         member,
         members: listed.chain([(name(node(n)), url(n))]).collect(),
     }
+}
+
+/// Returns the world after a challenge of the members that look replaced, which none of them has answered.
+pub(crate) fn unanswered(world: &World) -> World {
+    let mut world = world.clone();
+    let Some(duty) = liveness::duty(&world) else { return world };
+    let record = duty.update(&LivenessRecord::default()).unwrap_or_default();
+    for at in [world.now - liveness::TIMEOUT, world.now] {
+        world.now = at;
+        world.see_liveness(duty.cluster, at, Ok(record.clone()));
+    }
+    world
 }

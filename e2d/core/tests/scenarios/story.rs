@@ -218,6 +218,8 @@ impl Story {
             world.now = now;
             let remaining = Duration::from_mins(30);
             world.hold = hold.clone().map(|reason| Hold { reason, remaining });
+            // No scenario's disk has writes that the backups lack.
+            world.see_disk_revision(Some(Revision(1)));
             world.see_data(data);
             world.free_bytes = host.free_bytes;
             if world.policy.has_store {

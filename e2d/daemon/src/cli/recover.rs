@@ -22,7 +22,7 @@ pub struct RecoverArgs {
     /// Declare this member ID permanently lost (repeatable). Not needed if e2d has confirmed the loss
     #[arg(long, value_name = "MEMBER")]
     pub lost: Vec<MemberId>,
-    /// Quarantine this node's older data and restore the backup, even if the data is more recent (for RestoreAbandoned)
+    /// Quarantine this node's older data, even if the backups lack its writes (for RestoreAbandoned and FencedWithWrites)
     #[expect(clippy::doc_markdown, reason = "backticks would appear in the help")]
     #[arg(long, conflicts_with = "lost")]
     pub quarantine: bool,

@@ -50,6 +50,7 @@ pub(crate) enum Code {
     QuotaForecast,
     NoSpaceAlarm,
     BackupUnrestorable,
+    ChallengeAnswered,
 }
 
 impl fmt::Display for Code {

@@ -6,10 +6,11 @@ use e2d_core::action::Action;
 use e2d_core::auth::AuthState;
 use e2d_core::cloud::Listing;
 use e2d_core::divergence::HashReport;
-use e2d_core::id::{MemberId, NodeId, Revision};
+use e2d_core::id::{ClusterId, MemberId, NodeId, Revision};
 use e2d_core::interview::Testimony;
 use e2d_core::lifecycle::Readiness;
 use e2d_core::lineage::LaunchInfo;
+use e2d_core::liveness::LivenessRecord;
 use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StoreView, Trouble};
 use e2d_core::plan::Track;
 use e2d_core::time::Moment;
@@ -45,6 +46,8 @@ pub(super) enum Event {
         /// The result.
         poll: Box<Result<StorePoll, Trouble>>,
     },
+    /// A cluster's liveness record was polled, starting at `at`.
+    Liveness { cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, Trouble> },
     /// This machine's name at the cloud provider.
     Machine(String),
     /// Machines that the cloud program reports as terminated.
@@ -72,6 +75,8 @@ pub(super) enum Event {
     Question(Incoming),
     /// A peer answered this node's startup check.
     Testimony(NodeId, Testimony),
+    /// The revision in the stopped etcd's database, if it is readable. It precedes [`Event::Data`].
+    DiskRevision(Option<Revision>),
     /// The data directory was inspected.
     Data(DataDir),
     /// An action finished.
@@ -166,6 +171,8 @@ pub(super) enum Outcome {
     Added(MemberId),
     /// A snapshot was taken and verified.
     Archived(Box<Receipt>),
+    /// A final snapshot was compared with the deltas.
+    Compared(e2d_backup::segment::Compared),
     /// A member was defragmented.
     Defragmented(Defragmented),
     /// A restore drill finished with this result.

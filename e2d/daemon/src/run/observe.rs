@@ -15,6 +15,7 @@ use super::context::Context;
 use super::delta_writer;
 use super::event::{Event, Lifecycle};
 use e2d_core::lifecycle::Readiness;
+use e2d_core::liveness::Duty;
 use e2d_core::plan::changes::Recording;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -32,6 +33,8 @@ pub(super) struct Observers {
     pub(super) changes: watch::Sender<Option<Recording>>,
     /// The auth state to record in the backup store.
     pub(super) auth: watch::Sender<Option<auth_recorder::Observed>>,
+    /// What to do with the epoch's liveness record.
+    pub(super) liveness: watch::Sender<Option<Duty>>,
     /// Which machines to ask the cloud about.
     pub(super) machines: watch::Sender<BTreeSet<String>>,
     /// This node's state, for the lifecycle hooks.
@@ -67,6 +70,8 @@ pub(super) fn start(
     tasks.spawn(delta_writer::run(context.clone(), executor.clone(), events.clone(), wanted));
     let (auth, latest) = watch::channel(None);
     tasks.spawn(auth_recorder::run(context.clone(), latest));
+    let (liveness, duty) = watch::channel(None);
+    tasks.spawn(super::liveness::run(context.clone(), events.clone(), duty));
     let (machines, suspects) = watch::channel(BTreeSet::new());
     if let Some(program) = context.config.health.cloud_program.clone() {
         tasks.spawn(cloud_program::run(program, events.clone(), suspects));
@@ -74,5 +79,5 @@ pub(super) fn start(
     let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));
     #[cfg(feature = "ec2")]
     super::ec2::start(context, events, machines.subscribe(), lifecycle.subscribe(), tasks);
-    Observers { store, etcd, changes, auth, machines, lifecycle }
+    Observers { store, etcd, changes, auth, liveness, machines, lifecycle }
 }

@@ -5,6 +5,7 @@ mod hashes;
 mod holds;
 mod logging;
 mod metrics;
+mod outcomes;
 mod polling;
 mod quota;
 mod requests;
@@ -14,15 +15,15 @@ mod termination;
 
 use super::apply::Executor;
 use super::context::Context;
-use super::event::{Event, Outcome};
+use super::event::Event;
 use super::gossip::{self, GossipHandle};
 use super::observe::{self, Observers};
 use crate::disk::files::Files;
 use crate::metrics::Picture;
 use crate::run::code::Code;
-use e2d_core::action::{Action, Kind, Refusal, StopReason};
-use e2d_core::id::{Epoch, NodeId};
-use e2d_core::observe::{Gate, Process, Seen, World};
+use e2d_core::action::{Action, Kind, Refusal};
+use e2d_core::id::NodeId;
+use e2d_core::observe::{Gate, Process, World};
 use e2d_core::plan::{self, Plan, TRACKS, Track, Verdict};
 use e2d_core::safety;
 use e2d_core::time::Moment;
@@ -227,6 +228,8 @@ impl Reconciler {
                 }
                 self.on_store_poll(*poll);
             }
+            Event::Liveness { cluster, at, poll } => self.world.see_liveness(cluster, at, poll),
+            Event::DiskRevision(revision) => self.world.see_disk_revision(revision),
             Event::Data(data) => self.world.see_data(data),
             Event::Machine(name) => self.world.me.instance = Some(name),
             Event::Terminated(machines) => self.world.end_machines(machines),
@@ -288,88 +291,6 @@ impl Reconciler {
         self.busy[track as usize].is_none()
     }
 
-    /// Applies the outcome of an action to the world, and records it.
-    fn on_action_done(&mut self, track: Track, action: &Action, outcome: &Outcome) {
-        let kind = action.kind();
-        let now = self.world.now;
-        let decision = self.busy[track as usize].take().unwrap_or_default();
-        self.world.upkeep.archives &= track != Track::Backup;
-        let failed = match outcome {
-            Outcome::Conflict(why) | Outcome::Failed(why) => Some(why.clone()),
-            _ => None,
-        };
-        if kind == Kind::Restore {
-            self.world.restoring(None);
-        }
-        // Even a failed attempt may have changed the disk.
-        if matches!(action, Action::Restore { .. } | Action::Quarantine(_)) {
-            self.world.data = None;
-            self.inspect_disk();
-        }
-        match (action, outcome) {
-            // Requests to etcd are expected to fail while it stops.
-            (_, Outcome::Failed(why)) if self.world.stopping && track != Track::Node => {
-                tracing::info!(act = %action, why, "action cancelled by shutdown");
-            }
-            (_, Outcome::Conflict(why)) => {
-                tracing::info!(act = %action, why, "action superseded by another node's write");
-            }
-            (_, Outcome::Failed(why)) => {
-                tracing::warn!(act = %action, error = %why, reason = %kind.code(), "action failed");
-            }
-            (Action::Identify(identity), _) => self.world.identified(identity.clone()),
-            (Action::Remember(state), _) => self.world.remembered((**state).clone()),
-            (Action::Recall(recall), _) => self.world.recalled((**recall).clone()),
-            (Action::Interview { start }, _) => self.world.interviewing(*start),
-            (Action::Start(_), Outcome::Started(gate)) => self.on_etcd_started(*gate),
-            (Action::AddLearner { node, .. }, Outcome::Added(member)) => {
-                self.world.sponsor(*member, *node);
-            }
-            (Action::Stop { why: StopReason::Hung }, _) => self.world.hung(),
-            (Action::Disarm, _) => self.on_disarmed(),
-            (Action::Compact { to }, _) => self.world.compacted(*to),
-            (Action::Defragment { member, .. }, Outcome::Defragmented(done)) => self.defragmented(*member, *done),
-            (Action::LiftAlarm { members }, _) => self.world.lifted(members),
-            (Action::Archive, Outcome::Archived(receipt)) if self.is_current(receipt.epoch) => {
-                self.world.archived = Some(Seen { value: receipt.revision, at: now });
-                self.world.upkeep.replay_bytes = 0;
-            }
-            _ => {}
-        }
-        let routine = matches!(action, Action::Recall(_));
-        let message = match outcome {
-            Outcome::Conflict(message) | Outcome::Failed(message) | Outcome::Drilled { message, .. } => message.clone(),
-            _ => "done".to_owned(),
-        };
-        self.count_action(action, failed.is_none());
-        let reason = match outcome {
-            Outcome::Failed(_) => Some(kind.code().to_string()),
-            Outcome::Drilled { passed: false, .. } => Some(Code::BackupUnrestorable.to_string()),
-            _ => None,
-        };
-        match failed {
-            Some(why) => self.world.failed(kind, why),
-            None => self.world.succeeded(kind),
-        }
-        if !routine {
-            self.record(&decision, action.to_string(), message, reason);
-        }
-        self.finish_request(track, kind, outcome);
-        let stores = [Kind::WriteLineage, Kind::Archive, Kind::Conserve, Kind::ReadBack, Kind::Import, Kind::Drill];
-        // A failed restore may have marked its snapshot as damaged.
-        if stores.contains(&kind) || (kind == Kind::Restore && matches!(outcome, Outcome::Failed(_))) {
-            self.store_polling.invalidate();
-        }
-        if matches!(action, Action::AddLearner { .. } | Action::Promote { .. } | Action::Remove(_)) {
-            self.etcd_polling.member_changes += 1;
-        }
-    }
-
-    /// Returns whether this node is still in `epoch`. An action can outlast its epoch.
-    fn is_current(&self, epoch: Epoch) -> bool {
-        self.world.state.place.is_some_and(|place| place.epoch == epoch)
-    }
-
     /// Starts an action on an idle track.
     fn begin(&mut self, track: Track, decision: &str, action: Action) {
         self.busy[track as usize] = Some(decision.to_owned());
@@ -401,6 +322,8 @@ impl Reconciler {
         let suspects = safety::doubted_machines(&self.world);
         self.observers.machines.send_if_modified(|before| std::mem::replace(before, suspects.clone()) != suspects);
         self.pace_store_polling(look_every);
+        let duty = e2d_core::liveness::duty(&self.world);
+        self.observers.liveness.send_if_modified(|before| std::mem::replace(before, duty.clone()) != duty);
         let decisions = report.lines.into_iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
         let mut names = decisions.map(|line| line.decision);
         // Operator requests take precedence over planned actions.

@@ -102,6 +102,31 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
         Reason::DefragWasSlow { .. } => {
             one("run `e2d defrag` when clients can tolerate each member being unavailable for that long")
         }
+        Reason::ClusterAlive { .. } => {
+            let unreachable = world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter(|member| {
+                member.node != world.node() && !world.visible().any(|(node, _)| Some(node) == member.node)
+            });
+            let lost = unreachable.map(|member| format!("--lost {}", member.member)).collect::<Vec<_>>().join(" ");
+            vec![
+                "to rehearse a restore, copy the backup store to another prefix, and start empty nodes with that \
+                 --snapshot-url"
+                    .to_owned(),
+                format!("if that cluster has since been permanently shut down: `e2d recover {lost} --yes`"),
+            ]
+        }
+        Reason::FencedWithWrites { newer, .. } => vec![
+            "to keep this data, continue as a separate cluster: on each of its nodes, stop e2d, move `e2d` out of the \
+             data directory, set --snapshot-url to an empty prefix, and start e2d"
+                .to_owned(),
+            format!("to keep epoch {newer} instead: `e2d recover --quarantine --yes --no-wait` on each of these nodes"),
+        ],
+        Reason::BackupsConflict { snapshot, left, .. } => {
+            let backups = left.map(|revision| {
+                format!("to keep the backups up to the gap: `e2d restore --revision {revision} --cluster --yes`")
+            });
+            let disk = format!("to keep the surviving disk: `e2d restore {snapshot} --cluster --yes`");
+            backups.into_iter().chain([disk]).collect()
+        }
         Reason::Held(_) => one("run `e2d release` to re-enable automatic actions"),
         _ => Vec::new(),
     }

@@ -37,6 +37,10 @@ fn command(operation: Operation, reply: &StatusReply) -> Option<(&'static str, S
             "if the missing nodes are lost, on every node that still reports this; the restore lacks any later writes",
             "e2d recover --quarantine --yes --no-wait".into(),
         ),
+        Operation::Quarantine => (
+            "only to give up those writes and follow the newer epoch, on every node that reports this",
+            "e2d recover --quarantine --yes --no-wait".into(),
+        ),
         Operation::TakeOver => ("if e2d cannot be started on the leader's node", "e2d take-over".into()),
         Operation::Remove => {
             let member = reply.members.iter().find(|member| State::of(member, reply) == State::Unreachable)?;

@@ -53,6 +53,7 @@ const HARMFUL_WAITS: &[Core] = &[
 /// Waits that normally end without an operator.
 const TRANSIENT_WAITS: &[Core] = &[
     Core::BootstrapPending,
+    Core::ChallengePending,
     Core::DataDirPending,
     Core::EpochForming,
     Core::EpochSuperseded,
@@ -263,7 +264,10 @@ fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
             "e2d recover  # dry run",
         ),
         (no_quorum || core(&[Core::NotEnoughNodes, Core::PeerHasData]), "e2d status  # on the other nodes"),
-        (is(condition, &[Code::RestoreAbandoned]), "e2d recover --quarantine  # dry run"),
+        (
+            is(condition, &[Code::RestoreAbandoned]) || core(&[Core::FencedWithWrites]),
+            "e2d recover --quarantine  # dry run",
+        ),
         (core(TRANSIENT_WAITS), WATCH),
         (core(&[Core::NodeDrained]), "e2d drain --undo --yes"),
         (core(&[Core::Paused]), "e2d resume"),

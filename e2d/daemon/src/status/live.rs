@@ -137,8 +137,19 @@ fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
         let why = "e2d cannot disarm the CORRUPT alarm: keyspace hashes of different etcd releases are not comparable";
         (format!("alarm: {why}"), condition(super::code::Code::CorruptAlarmStuck, why.to_owned()))
     });
+    let unconfirmed = is_epoch_unconfirmed(world).then(|| {
+        let why = "etcd started without a reply from the backup store; if this disk is an old image, a later restore \
+                   has superseded its data, and etcd stops once the store responds";
+        wait("fence", Code::EpochUnconfirmed, why.to_owned())
+    });
     // The first wait is reported as the cause of an outage.
-    abandoned.into_iter().chain(planned).chain(ec2).chain(own).chain(halted).chain(stuck).collect()
+    abandoned.into_iter().chain(planned).chain(ec2).chain(own).chain(halted).chain(stuck).chain(unconfirmed).collect()
+}
+
+/// Returns whether a sole voter serves although neither a peer nor the store has confirmed its epoch.
+fn is_epoch_unconfirmed(world: &World) -> bool {
+    let voters = world.recall.last_members().iter().filter(|member| !member.learner).count();
+    world.runs().is_some() && voters == 1 && world.store.is_none() && world.trouble.is_some()
 }
 
 /// The plan reports a halted upgrade only while etcd serves, which it does not on the node where the upgrade failed.

@@ -1,6 +1,6 @@
 //! How the condition behind each reason code ends (S21). A code that is missing here does not compile.
 
-use Operation::{Abort, Disarm, Import, Recover, Release, Remove, Resume, RetryRestore, TakeOver, Undrain};
+use Operation::{Abort, Disarm, Import, Quarantine, Recover, Release, Remove, Resume, RetryRestore, TakeOver, Undrain};
 use Remedy::{Automatic, Command, External, NotInStatus};
 
 /// How a condition ends.
@@ -21,6 +21,7 @@ pub(super) enum Remedy {
 pub(super) enum Operation {
     Recover,
     RetryRestore,
+    Quarantine,
     TakeOver,
     Remove,
     Resume,
@@ -59,6 +60,11 @@ remedies! { of_core, e2d_core::code::Code;
     MemberAddFailed MemberPromoteFailed MemberRemoveFailed AlarmDisarmFailed CompactionFailed => Automatic,
     QuorumLost QuorumPending MemberLossUnconfirmed PeerHasData DataCorrupt DiskRolledBack DiskMoved MemberRemoved =>
         Command(Recover, "start the other members, and follow `e2d status` on each"),
+    ChallengePending => Automatic,
+    ClusterAlive => External("stop this node, or set --snapshot-url to a copy of the backup store"),
+    FencedWithWrites => Command(Quarantine, "start e2d, and follow `e2d status`"),
+    BackupsConflict => Command(Recover, "put the missing deltas back into the backup store"),
+    EpochUnconfirmed => External("restore access to the backup store; if this disk is an old image, stop e2d first"),
     SnapshotDamaged => Command(Recover, "put an intact copy of the snapshot back into the backup store"),
     LeaderUnsupervised => Command(TakeOver, "start e2d on the leader's node"),
     MemberUnreachable => Command(Remove, "start the member, or wait for its automatic removal"),
@@ -111,6 +117,7 @@ remedies! { of_runtime, crate::run::code::Code;
     CertificateWarning CertificateRenewalFailed GossipKeyInvalid GossipPublishFailed BackupKeyInvalid InvalidRequest
     PermissionDenied TooManyRequests AdminApiFailed LeadershipTransferFailed LocalWriteFailed CleanupFailed
     SystemdNotifyFailed DeltaChainBroken DeltaUploadFailed FinalDeltaFailed FinalDeltaSkipped TooManySnapshots
+    ChallengeAnswered
     RestoredAlarmDisarmed QuotaForecast AuthCredentialsInvalid AuthRecordFailed AuthChangesLost => NotInStatus,
 }
 

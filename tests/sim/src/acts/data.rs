@@ -144,6 +144,17 @@ impl Effect {
         }
     }
 
+    /// Compares a final snapshot with the deltas.
+    pub(super) fn compare(sim: &Sim, h: usize, id: ArchiveId, after: Revision) -> Outcome {
+        let store = sim.store(h);
+        let Some(snapshot) = store.archive(id).filter(|archive| sim.hosts[h].access.answers() && !archive.damaged)
+        else {
+            return Outcome::Failed("store unreachable or snapshot damaged".into());
+        };
+        let (conflict, last_delta) = store.compare(snapshot, after);
+        Outcome::Compared(conflict.filter(|_| sim.setup.mutant != Some(Mutant::HigherRevisionWins)), last_delta)
+    }
+
     /// Makes an archive of what another program left in the store.
     pub(super) fn import(sim: &mut Sim, h: usize) -> Outcome {
         let (store, now, lineage) = (sim.hosts[h].store, sim.queue.now(), LineageId(sim.rng.random()));

@@ -28,7 +28,7 @@ pub fn schedule(sim: &mut Sim, from: Duration, span: Duration) {
         let at = from + sim.millis(0, span.as_millis() as u64);
         let times = Span { at, short: at + sim.millis(500, 30_000), long: at + sim.millis(5_000, 60_000) };
         let h = sim.rng.random_range(0..sim.setup.size);
-        let drawn = draw(sim, h, times);
+        let drawn = if sim.rng.random_bool(0.25) { environment(sim, h, times) } else { draw(sim, h, times) };
         plan(sim, drawn);
     }
     // Operators have their say in every third world.
@@ -66,6 +66,22 @@ pub(crate) fn draw(sim: &mut Sim, h: usize, times: Span) -> Drawn {
         1 => machines(sim, h, times),
         2 => links(sim, h, times),
         _ => stores(sim, h, times),
+    }
+}
+
+/// Faults of the cloud and of the data: replaced machines, termination notices, a duplicate network, divergence.
+fn environment(sim: &mut Sim, h: usize, Span { at, short, long }: Span) -> Drawn {
+    match sim.rng.random_range(0..12) {
+        0 => vec![(at, Fault::Replace(h))],
+        1 => everybody(sim, |n| vec![(at, Fault::Replace(n))]),
+        2 => vec![(at, Fault::Terminate(h))],
+        3 | 4 => crate::termination::notices(sim, at, sim.setup.size),
+        5 | 6 => vec![(at, Fault::Rehearse)],
+        7 => vec![(at, Fault::Idle(true)), (short, Fault::Rehearse), (short.max(long), Fault::Idle(false))],
+        8 => vec![(at, Fault::Ec2Outage(true)), (long, Fault::Ec2Outage(false))],
+        9 if sim.setup.size > 1 => vec![(at, Fault::StrandLeader(sim.millis(2_000, 8_000)))],
+        10 if sim.setup.size > 1 => vec![(at, Fault::Diverge(h))],
+        _ => vec![(at, Fault::HashGlitch(h))],
     }
 }
 

@@ -58,10 +58,18 @@ pub enum Story {
     Resize,
     /// The etcd version changes under faults: see [`crate::upgrade`].
     Upgrade,
+    /// A leader is cut off with uncommitted writes. The others acknowledge fewer, and then lose their disks.
+    Survivor,
+    /// A restore is rehearsed in a duplicate network: see [`crate::rehearsal`].
+    Rehearsal,
+    /// Several members, but not all, get a termination notice at once, and there is no spare.
+    Terminations,
+    /// A single node's disk image from before a restore starts while the store is down.
+    OldImage,
 }
 
 /// All of them.
-pub const ALL: [Story; 21] = [
+pub const ALL: [Story; 25] = [
     Story::Any,
     Story::AllLost,
     Story::PartedRestore,
@@ -83,6 +91,10 @@ pub const ALL: [Story; 21] = [
     Story::Divergence,
     Story::Upgrade,
     Story::Resize,
+    Story::Survivor,
+    Story::Rehearsal,
+    Story::Terminations,
+    Story::OldImage,
 ];
 
 impl Story {
@@ -94,9 +106,13 @@ impl Story {
         let plain = Setup { begin: Begin::Empty, sharing: Sharing::One, has_store: true, ..setup };
         match self {
             Self::Any | Self::Nothing => setup,
-            Self::AllLost | Self::LostInTheDark | Self::PartedBirth | Self::Outages | Self::Endings | Self::Upgrade => {
-                plain
-            }
+            Self::AllLost
+            | Self::LostInTheDark
+            | Self::PartedBirth
+            | Self::Outages
+            | Self::Endings
+            | Self::Upgrade
+            | Self::Rehearsal => plain,
             Self::Ec2 => Setup { size: 3, hosts: 6, replace_after: Duration::from_mins(5), ..plain },
             Self::Divergence => Setup { size: setup.size.max(3), hosts: setup.hosts.max(3), ..plain },
             Self::Resize => crate::resize::stage(plain),
@@ -105,7 +121,9 @@ impl Story {
             Self::PartedRestore | Self::PartedSpares | Self::LaggingRecord | Self::Unseen => {
                 Setup { size: 3, hosts: 5, ..plain }
             }
-            Self::Outlived => Setup { size: 3, hosts: 3, ..plain },
+            Self::Terminations => Setup { size: setup.size.max(3), hosts: setup.size.max(3), ..plain },
+            Self::OldImage => Setup { size: 1, hosts: 1, ..plain },
+            Self::Outlived | Self::Survivor => Setup { size: 3, hosts: 3, ..plain },
             Self::Straggler | Self::Gone => Setup { size: 3, hosts: 4, ..plain },
             Self::Replacements => Setup { size: setup.size.max(3), hosts: setup.hosts.max(4), ..plain },
             Self::Imported => Setup { begin: Begin::Import, ..plain },
@@ -146,6 +164,13 @@ impl Story {
             Self::Imported => imported(sim),
             Self::Resize => crate::resize::faults(sim),
             Self::Upgrade => crate::upgrade::faults(sim),
+            Self::Survivor => vec![(about(sim, 35), Fault::StrandLeader(sim.millis(4_000, 9_000)))],
+            Self::Rehearsal => crate::rehearsal::faults(sim),
+            Self::Terminations => {
+                let at = about(sim, 35);
+                crate::termination::notices(sim, at, sim.setup.size - 1)
+            }
+            Self::OldImage => old_image(sim),
             Self::Ec2 => crate::ec2::faults(sim),
             Self::Divergence => crate::divergence::faults(sim),
         };
@@ -195,6 +220,18 @@ fn all_lost(sim: &mut Sim) -> Drawn {
         }
     }
     drawn
+}
+
+fn old_image(sim: &mut Sim) -> Drawn {
+    let (at, back) = (about(sim, 20), about(sim, 110));
+    vec![
+        (at, Fault::Copy(0)),
+        (about(sim, 26), Fault::Wipe(0)),
+        (back, Fault::Store(0, Access::Down)),
+        (back, Fault::SetBack(0)),
+        (back + sim.millis(1_000, 20_000), Fault::Store(0, Access::Open)),
+        (back + Duration::from_mins(1), Fault::Heal),
+    ]
 }
 
 fn imported(sim: &mut Sim) -> Drawn {

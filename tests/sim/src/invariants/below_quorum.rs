@@ -10,6 +10,10 @@ use e2d_core::id::MemberId;
 use e2d_core::lineage::LineageState;
 use e2d_core::memory::{Phase, State};
 use e2d_core::quorum;
+use std::time::Duration;
+
+/// The age of a poll that a node takes for fresh: it may be slow, come from a cache, and be two seconds old.
+const POLL_AGE: Duration = Duration::from_secs(12);
 
 /// A leader is about to remove a member: is the rest enough?
 pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
@@ -39,7 +43,7 @@ fn was_heard(sim: &Sim, member: MemberId) -> bool {
 /// A disk is about to note something: if it gives its identity up, can the rest commit without it?
 pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     let volume = &sim.hosts[h].volume;
-    if state.phase != Phase::Abandoned || volume.state.phase == Phase::Abandoned {
+    if state.phase != Phase::Abandoned || volume.state.phase == Phase::Abandoned || super::fenced::is_requested(state) {
         return;
     }
     let (Some(disk), Some(place)) = (&volume.data, volume.state.place) else { return };
@@ -72,8 +76,8 @@ pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     // The only member of an epoch that went live knows whether it has served.
     let live = sim.ledger.live.get(&place.epoch) == Some(&disk.cluster);
     // The epoch can go live after the last store poll of a member whose restored data is unreadable.
-    let stored = sim.hosts[h].process.as_ref().and_then(|process| process.world.stored());
-    let raced = volume.damaged && stored.is_some_and(|(lineage, _)| lineage.state == LineageState::Forming);
+    let stored = sim.store(h).lineage_at(sim.queue.now() - POLL_AGE);
+    let raced = volume.damaged && stored.is_some_and(|lineage| lineage.state == LineageState::Forming);
     let lived = sim.ledger.served.contains(&disk.cluster) || (live && voters > 1 && !raced);
     // A removal can commit while a member with unreadable data is told that the others have quorum.
     let known = disk.applied.voters();

@@ -10,9 +10,12 @@ use crate::ledger;
 use crate::setup::{Begin, Sharing};
 use crate::sim::Sim;
 use e2d_core::ending::Next;
-use e2d_core::id::{ClusterId, Epoch};
+use e2d_core::id::{ClusterId, Epoch, Revision};
 use e2d_core::lineage::{Lineage, LineageState};
 use e2d_core::quorum;
+
+/// How many steps of the liveness phase a cluster that was taken over is watched for.
+const FENCING_STEPS: usize = 15;
 
 /// How one seed ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,7 +31,11 @@ pub enum End {
 /// Whether all is well, or beyond repair; `None` while it may still heal. `acks` is how many writes had
 /// been acknowledged when the faults ended.
 #[must_use]
-pub fn verdict(sim: &Sim, acks: u64) -> Option<End> {
+pub fn verdict(sim: &Sim, acks: u64, step: usize) -> Option<End> {
+    if sim.ledger.taken_over {
+        let why = "a rehearsal took over while no member could answer";
+        return (step >= FENCING_STEPS).then(|| End::Person(why.into()));
+    }
     if let Some(why) = sim.hosts.iter().find_map(|host| host.refused.as_ref())
         && sim.setup.sharing == Sharing::One
     {
@@ -39,6 +46,7 @@ pub fn verdict(sim: &Sim, acks: u64) -> Option<End> {
     let recorded = !sim.setup.has_store || record_is_right(sim);
     (serves
         && present
+        && sim.hosts.iter().all(|host| host.gone || host.terminating.is_none())
         && recorded
         && is_whole(sim)
         && converges::is_healed(sim)
@@ -78,6 +86,9 @@ pub fn judge(sim: &Sim) -> End {
     if sim.setup.sharing != Sharing::One && sim.hosts.iter().any(|host| host.refused.is_some()) {
         return person("the nodes do not share one store");
     }
+    if converges::lacks_majority(sim) {
+        return person("the members' data differs, and no majority agrees");
+    }
     let stored = sim.stores.first().and_then(|store| store.lineage());
     let told = sim.hosts.iter().filter_map(|host| host.volume.recall.lineage.as_ref());
     // Without a store a spare may still remember a cluster whose disks are all gone, and after which another was born.
@@ -105,7 +116,7 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
     if is_held(sim, cluster) && !ends && !was_abandoned {
         return too_few(sim, cluster);
     }
-    let dead = |url: &str| sim.hosts.iter().any(|host| host.gone && host.peer_url == url);
+    let dead = |url: &str| sim.hosts.iter().any(|host| host.gone && !host.is_duplicate && host.peer_url == url);
     if lineage.members.iter().any(|member| dead(&member.peer_url)) {
         return Some("a member's host is permanently lost and has no replacement".into());
     }
@@ -118,8 +129,8 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
     if let Some(strange) = lineage.members.iter().find(|member| member.node.is_none()) {
         return Some(format!("member {} is down and was never managed by e2d", strange.member));
     }
-    if lineage.state == LineageState::Forming && is_blocked_by_old_disks(sim, lineage) {
-        return Some("the initial members are lost, and the other hosts have disks of an older epoch".into());
+    if lineage.state == LineageState::Pausing && has_unresolvable_conflict(sim, cluster) {
+        return Some("the survivor contradicts the deltas, and their chain is broken".into());
     }
     let mut archives = sim.stores.iter().flat_map(|store| &store.archives);
     let readable = archives.any(|archive| !archive.damaged && archive.counts(lineage));
@@ -138,13 +149,14 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
     ((lived && !readable) || lost).then(|| "the snapshot to restore is missing or damaged".into())
 }
 
-/// Returns whether rolled-back disks leave too few hosts for a restore. They keep their data until an epoch is live.
-fn is_blocked_by_old_disks(sim: &Sim, lineage: &Lineage) -> bool {
-    let is_old = |host: &&crate::host::Host| {
-        host.volume.set_back && host.volume.state.place.is_some_and(|place| place.epoch < lineage.epoch)
-    };
-    let (old, free): (Vec<_>, Vec<_>) = sim.hosts.iter().filter(|host| !host.gone).partition(is_old);
-    !old.is_empty() && !quorum::reached(free.len(), super::resized::size(sim))
+/// Returns whether neither a survivor's final snapshot nor the restorable backups hold all writes that are in a delta.
+fn has_unresolvable_conflict(sim: &Sim, cluster: ClusterId) -> bool {
+    let store = &sim.stores[0];
+    let restorable = store.recorded(cluster, sim.queue.now()).map(|keys| keys.revision).unwrap_or_default();
+    store.archives.iter().filter(|archive| archive.cluster == cluster && archive.seen.sealed).any(|snapshot| {
+        let (conflict, last_delta) = store.compare(snapshot, Revision(0));
+        conflict.is_some() && last_delta > restorable
+    })
 }
 
 fn too_few(sim: &Sim, cluster: ClusterId) -> Option<String> {

@@ -1,10 +1,76 @@
 //! S16: a node of an older epoch neither writes backups into a newer one nor joins its raft.
 //!
-//! Checked at snapshots, etcd starts and lineage writes. Not checked: deletions (see `outlive`).
+//! It stops once it can read the store, and keeps writes that the newer epoch lacks if it still had quorum. Checked at
+//! snapshots, etcd starts, lineage writes and quarantines. Not checked: deletions (see `outlive`).
 
+use crate::faults::operator::OPERATOR;
 use crate::sim::Sim;
+use crate::store::Access;
+use e2d_core::action::{Action, StopReason};
 use e2d_core::id::Epoch;
 use e2d_core::lineage::Lineage;
+use e2d_core::memory::Phase;
+use std::time::Duration;
+
+/// One poll interval of a settled member, a slow poll that was under way, and the stop.
+const FENCED_WITHIN: Duration = Duration::from_secs(45);
+
+/// Returns whether a host runs a sole voter's disk image of a superseded epoch. It has no peer to ask, and starts
+/// without the store (S17), so S1 and S9 exempt it. [`check`] bounds how long it runs.
+#[must_use]
+pub fn is_old_image(sim: &Sim, h: usize) -> bool {
+    let volume = &sim.hosts[h].volume;
+    let is_alone = volume.set_back && volume.data.as_ref().is_some_and(|disk| disk.applied.voters().len() == 1);
+    let is_superseded = |epoch| sim.ledger.live.keys().next_back().is_some_and(|newest| *newest > epoch);
+    is_alone && volume.state.place.is_some_and(|place| is_superseded(place.epoch))
+}
+
+/// Checks that no etcd of a superseded epoch keeps running while its e2d can read the newer one from the store.
+pub fn check(sim: &mut Sim) {
+    let now = sim.queue.now();
+    for h in 0..sim.hosts.len() {
+        let host = &sim.hosts[h];
+        let is_superseded = host
+            .volume
+            .state
+            .place
+            .zip(sim.store(h).lineage())
+            .is_some_and(|(place, stored)| stored.lineage == place.lineage && stored.epoch > place.epoch);
+        let can_know = host.process.is_some() && host.access == Access::Open;
+        let since = (host.speaks().is_some() && is_superseded && can_know).then(|| host.unfenced_since.unwrap_or(now));
+        sim.hosts[h].unfenced_since = since;
+        if since.is_some_and(|since| now.since(since) > FENCED_WITHIN) {
+            sim.breach("S16", &format!("host{h} keeps running in a superseded epoch, although the store responds"));
+        }
+    }
+}
+
+/// Checks that a member which was fenced with quorum gives up its newer writes only at an operator's request.
+pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
+    let volume = &sim.hosts[h].volume;
+    let is_member = volume.state.phase == Phase::Member && !volume.damaged;
+    match action {
+        Action::Stop { why: StopReason::Fenced { .. } } if is_member && sim.serving(h).is_some() => {
+            sim.hosts[h].volume.fenced_with_quorum = true;
+        }
+        Action::Remember(state) if state.phase == Phase::Abandoned && is_member && volume.fenced_with_quorum => {
+            let (Some(disk), Some(place), Some(lineage)) = (&volume.data, state.place, &volume.recall.lineage) else {
+                return;
+            };
+            let restored = lineage.sources().find(|source| source.epoch == place.epoch).map(|source| source.revision);
+            let revision = disk.applied.keys.revision;
+            if Some(revision) > restored && !is_requested(state) {
+                sim.breach("S16", &format!("host{h} had quorum, and discards revision {revision} of a fenced epoch"));
+            }
+        }
+        _ => {}
+    }
+}
+
+/// Returns whether an operator asked the node to retire its ID.
+pub(super) fn is_requested(state: &e2d_core::memory::State) -> bool {
+    state.because.as_ref().is_some_and(|because| because.ends_with(OPERATOR) && because.contains("requested by"))
+}
 
 /// An archive is kept in an epoch's folder: was it taken from that epoch's cluster?
 pub fn archives(sim: &mut Sim, h: usize, epoch: Epoch) {

@@ -74,7 +74,7 @@ fn keeps_everything(sim: &mut Sim, lineage: &Lineage) {
     }
 }
 
-/// What is restored up to a revision has every acknowledged write up to there; but where a lone disk is all there was, what nobody else has is lost.
+/// A restore has every acknowledged write up to its revision. A survivor's snapshot may lack those that are in no backup.
 fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
     let Some(source) = lineage.claim.source.filter(|source| !sim.ledger.named.contains(&source.archive)) else {
         return;
@@ -86,8 +86,7 @@ fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
     let Some(restored) = sim.stores.iter().find_map(|store| store.source(&source)) else { return };
     let acked = sim.ledger.acked.get(cluster).into_iter().flatten();
     let last = sim.stores.iter().find_map(|store| store.archive(source.archive)).filter(|archive| archive.seen.sealed);
-    let must_survive =
-        |write: Write| last.is_none_or(|last| sim.stores.iter().any(|store| store.outranks(last, write)));
+    let must_survive = |write: Write| last.is_none() || sim.stores.iter().any(|store| store.holds(*cluster, write));
     let mut missing =
         acked.filter(|(write, _)| !restored.writes.contains_key(*write)).filter(|(write, _)| must_survive(**write));
     if let Some((write, revision)) = missing.find(|(_, revision)| **revision <= source.revision) {

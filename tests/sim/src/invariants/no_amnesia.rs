@@ -49,7 +49,7 @@ pub fn decides(sim: &mut Sim, h: usize) {
 /// in the store no object, because somebody deleted it, or one that only says that this disk is to found what it founds.
 fn is_forgotten(sim: &Sim, h: usize) -> bool {
     let forms = |lineage: &Lineage| lineage.state == LineageState::Forming;
-    sim.hosts[h].volume.set_back && sim.hosts.len() == 1 && sim.store(h).lineage().is_none_or(forms)
+    sim.hosts[h].volume.set_back && sim.setup.hosts == 1 && sim.store(h).lineage().is_none_or(forms)
 }
 
 /// Whether a majority of the others could have answered that this disk had more: nobody can know what

@@ -1,7 +1,7 @@
 //! S1: two clusters of one lineage never accept writes at once, and a replaced cluster never returns.
 //!
 //! A cluster accepts writes if a member that is open to clients reaches a leader with quorum. Not checked: two clusters
-//! with the same ID (S11, S16).
+//! with the same ID (S11, S16), and [an old image of a sole voter](super::fenced::is_old_image) until it is fenced.
 
 use crate::sim::Sim;
 use e2d_core::id::ClusterId;
@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 pub fn serving(sim: &Sim) -> BTreeSet<ClusterId> {
     let serves = |h: &usize| {
         let open = sim.hosts[*h].etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
-        open && sim.serving(*h).is_some()
+        open && sim.serving(*h).is_some() && !super::fenced::is_old_image(sim, *h)
     };
     let cluster = |h: usize| sim.hosts[h].volume.data.as_ref().map(|disk| disk.cluster);
     (0..sim.hosts.len()).filter(serves).filter_map(cluster).collect()

@@ -11,6 +11,7 @@ pub fn check(sim: &mut Sim) {
     let mut back = None;
     for (h, host) in sim.hosts.iter().enumerate() {
         let open = host.runs() && host.etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
+        let open = open && !super::fenced::is_old_image(sim, h);
         let judged = |disk: &&crate::raft::Disk| open && !sim.ledger.forgiven.contains(&disk.cluster);
         let Some(disk) = host.volume.data.as_deref().filter(judged) else { continue };
         seen = seen.max(disk.applied.keys.revision);

@@ -1,25 +1,28 @@
 //! S8: e2d changes a keyspace only through raft.
 //!
-//! Members that applied the same log must have the same keys. Not checked: an edit that all members make identically,
-//! and clusters that lost committed entries to an undetectable rollback.
+//! Members that applied the same log must have the same keys. After an undetectable rollback, two logs can differ at the
+//! same term and index; `converges` then requires the hash comparison to repair that. Not checked: an edit that all
+//! members make identically.
 
 use crate::acts::data::hash;
+use crate::raft::Disk;
 use crate::sim::Sim;
-use e2d_core::id::{ClusterId, MemberId};
+use e2d_core::id::ClusterId;
 use std::collections::BTreeMap;
 
 /// Compares the members that run.
 pub fn check(sim: &mut Sim) {
-    let mut seen: BTreeMap<(ClusterId, usize, u64), (MemberId, u32)> = BTreeMap::new();
+    let mut seen: BTreeMap<(ClusterId, usize, u64), (&Disk, u32)> = BTreeMap::new();
     let mut broken = None;
     for host in sim.hosts.iter().filter(|host| host.speaks().is_some()) {
-        let disk = host.volume.data.as_ref().filter(|disk| !sim.ledger.forgiven.contains(&disk.cluster));
-        let Some(disk) = disk else { continue };
-        let Some(last) = disk.applied.index.checked_sub(1).and_then(|last| disk.log.get(last)) else { continue };
+        let Some(disk) = host.volume.data.as_deref() else { continue };
+        let index = disk.applied.index;
+        let Some(last) = index.checked_sub(1).and_then(|last| disk.log.get(last)) else { continue };
         let hash = hash(&disk.applied.keys);
-        let (other, first) = *seen.entry((disk.cluster, disk.applied.index, last.term)).or_insert((disk.member, hash));
-        if first != hash {
-            broken = Some((disk.member, other));
+        let (other, first) = *seen.entry((disk.cluster, index, last.term)).or_insert((disk, hash));
+        let has_forked = || sim.ledger.forgiven.contains(&disk.cluster) && disk.log[..index] != other.log[..index];
+        if first != hash && !has_forked() {
+            broken = Some((disk.member, other.member));
         }
     }
     if let Some((a, b)) = broken {

@@ -17,6 +17,7 @@ pub struct Memo {
     wrote: Option<Lineage>,
     seen: Option<usize>,
     forgotten: Vec<NodeId>,
+    is_blind: bool,
 }
 
 impl Memo {
@@ -87,6 +88,12 @@ impl Mutant {
                 world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.former.clear());
             }
             Self::UpgradeSkipsSnapshot => invent_upgrade_snapshot(&mut world),
+            Self::AddressIsProof => forget_machines(&mut world),
+            Self::FencingDiscardsWrites => world.see_disk_revision(Some(Revision(0))),
+            Self::StoreIgnoredAfterStart => {
+                memo.is_blind |= world.runs().is_some() && world.store.is_none();
+                world.store.take_if(|_| memo.is_blind);
+            }
             Self::DivergenceIgnored => world.etcd.accord.strays.clear(),
             Self::LoneVote => {
                 if let Some(DataDir::Member(data)) = &mut world.data {
@@ -128,6 +135,15 @@ fn bury_the_silent(world: &mut World) {
     if let Some(identity) = world.identity.as_mut().filter(|_| world.state.phase == Phase::Empty) {
         identity.former.extend(silent);
     }
+}
+
+/// Every host looks like the machine that was recorded at its address.
+fn forget_machines(world: &mut World) {
+    let machine = "any".to_owned();
+    let members = world.recall.lineage.iter_mut().flat_map(|lineage| &mut lineage.members);
+    members.for_each(|member| member.machine = Some(machine.clone()));
+    world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).for_each(|word| word.machine.clone_from(&machine));
+    world.me.machine = machine;
 }
 
 /// The record is always as wide as the cluster.

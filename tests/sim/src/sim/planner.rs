@@ -23,6 +23,8 @@ impl Sim {
     pub(super) fn plan(&mut self, h: usize) {
         self.meet_peers(h);
         crate::upgrade::observe(self, h);
+        crate::termination::follow(self, h);
+        crate::liveness::follow_duty(self, h);
         let mut entropy = [0; 32];
         self.rng.fill_bytes(&mut entropy);
         let mutant = self.setup.mutant;
@@ -31,7 +33,8 @@ impl Sim {
         process.world.entropy = entropy;
         if process.world.stopping && process.world.runs().is_none() {
             self.note(|| format!("host{h} e2d exits"));
-            return self.kill_e2d(h);
+            self.kill_e2d(h);
+            return crate::termination::drained(self, h);
         }
         let plan = match mutant {
             None => e2d_core::plan::plan(&process.world),

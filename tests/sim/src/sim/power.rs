@@ -19,7 +19,7 @@ const HOUR: Duration = Duration::from_hours(1);
 impl Sim {
     /// Power comes, and e2d is started.
     pub fn boot(&mut self, h: usize) {
-        if self.hosts[h].gone {
+        if self.hosts[h].gone || self.hosts[h].is_terminated {
             return;
         }
         if !self.hosts[h].up {
@@ -67,15 +67,17 @@ impl Sim {
         }
         let boot = BootId(self.rng.next_u64().max(1));
         let ahead = Duration::from_micros(self.rng.random_range(0..1_000_000_000_000));
+        let has_rare_snapshots = matches!(self.setup.story, Story::Outlived | Story::Survivor);
         let policy = Policy {
             size: self.setup.size,
             has_store: self.setup.has_store,
             imports: self.setup.begin == Begin::Import,
             replace_after: self.setup.replace_after,
             learner_patience: Duration::from_secs(15),
-            archive_interval: if self.setup.story == Story::Outlived { HOUR } else { Duration::from_secs(15) },
+            archive_interval: if has_rare_snapshots { HOUR } else { Duration::from_secs(15) },
             prune_interval: Duration::from_secs(20),
-            recovers: self.setup.story == Story::Ec2
+            discovers: self.setup.has_ec2(),
+            recovers: matches!(self.setup.story, Story::Ec2 | Story::Survivor)
                 || (self.setup.mutant.is_none() && self.setup.seed.is_multiple_of(2)),
             resumes: self.setup.mutant.is_none() && self.setup.seed % 7 == 1,
             ..Policy::default()
@@ -86,7 +88,7 @@ impl Sim {
             boot,
             peer_url: host.peer_url.clone(),
             client_url: host.peer_url.replace("2380", "2379"),
-            machine: format!("machine{h}"),
+            machine: format!("machine{h}.{}", host.generation),
             ..Me::default()
         };
         let now = self.queue.now() + ahead;
@@ -112,6 +114,8 @@ impl Sim {
             round: None,
             memo: Memo::default(),
             hashing: Hashing::default(),
+            duty: None,
+            liveness_polls: 0,
         });
         self.note(|| format!("host{h} e2d starts, boot {boot}"));
         self.hold(h);
@@ -160,7 +164,7 @@ impl Sim {
     pub fn wind_up(&mut self, h: usize) {
         let Some(process) = &mut self.hosts[h].process else { return };
         process.looks += 1;
-        process.planned = false;
+        (process.planned, process.duty) = (false, None);
         let (boot, looks) = (process.boot, process.looks);
         self.queue.after(Duration::ZERO, Event::Wake(h, boot));
         self.queue.after(Duration::ZERO, Event::Observe(h, boot));

@@ -65,9 +65,8 @@ impl Sim {
         let tick = self.tick;
         let serving = self.serving(h).map(|applied| (applied.seats.clone(), applied.keys.marked));
         let host = &mut self.hosts[h];
-        let data = host.volume.inspect();
         let Some(process) = &mut host.process else { return };
-        process.world.see_data(data);
+        host.volume.report_to(&mut process.world);
         let now = process.world.now;
         if let (Some(etcd), Some(disk)) = (&host.etcd, &host.volume.data) {
             let status = Status {

@@ -71,7 +71,9 @@ impl Sim {
     }
 
     fn carry(&mut self, from: usize, send: Send) {
-        let Some(to) = self.hosts.iter().position(|host| host.addr == send.to) else { return };
+        let is_duplicate = self.hosts[from].is_duplicate;
+        let is_there = |host: &crate::host::Host| (host.addr, host.is_duplicate) == (send.to, is_duplicate);
+        let Some(to) = self.hosts.iter().position(is_there) else { return };
         self.mix(&send.bytes);
         let lost = self.network.loss > 0 && self.rng.random_range(0..100) < self.network.loss;
         let both_up = self.hosts[from].up && self.hosts[to].up;

@@ -4,10 +4,12 @@ use super::Executor;
 use crate::run::code::Code;
 use crate::run::convert;
 use crate::run::event::Outcome;
+use crate::run::liveness;
 use e2d_core::action::{Launch, StopReason};
 use e2d_core::id::{ArchiveId, MemberId};
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
+use e2d_core::plan::changes;
 use e2d_core::time::Moment;
 use e2d_etcd::child;
 use e2d_etcd::client::{AlarmKind, CallError};
@@ -78,7 +80,10 @@ impl Executor {
         }
         // The disk may be lost before the final snapshot is taken.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            self.upload_final_delta(world).await;
+            let is_flushed = self.upload_final_delta(world).await && changes::rest(world).is_some();
+            if is_flushed && world.stopping {
+                liveness::record_shutdown(&self.context, world).await;
+            }
         }
         Outcome::Done
     }

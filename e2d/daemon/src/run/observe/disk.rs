@@ -4,10 +4,13 @@ use crate::disk;
 use crate::run::context::Context;
 use crate::run::convert;
 use crate::run::event::{Event, VersionEvent};
+use e2d_backup::database::Database;
+use e2d_core::id::Revision;
 use e2d_core::observe::DataDir;
 use e2d_etcd::datadir::Contents;
 use e2d_etcd::version::EtcdVersion;
 use e2d_support::error::chain;
+use std::fs::File;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::mpsc;
@@ -33,6 +36,8 @@ pub(in crate::run) async fn inspect(context: Arc<Context>, events: mpsc::Sender<
         };
         let Some((seen, on_disk)) = seen else { return };
         let _ = events.send(Event::Versions(VersionEvent::Inspected { installed, on_disk })).await;
+        let revision = if matches!(seen, DataDir::Member(_)) { read_revision(&context).await } else { None };
+        let _ = events.send(Event::DiskRevision(revision)).await;
         let is_known = !matches!(seen, DataDir::Unseen(_));
         if events.send(Event::Data(seen)).await.is_err() || is_known {
             return;
@@ -54,4 +59,11 @@ async fn inspect_once(context: &Context, etcd: EtcdVersion, is_persistent: bool)
         Err(error) => (DataDir::Unseen(chain(&error)), None),
     });
     task.await.ok()
+}
+
+/// Returns the latest revision in etcd's database. After a crash, the WAL can hold a few more.
+async fn read_revision(context: &Context) -> Option<Revision> {
+    let path = context.data_dir.join("member/snap/db");
+    let read = tokio::task::spawn_blocking(move || Database::open(File::open(path).ok()?).ok()?.revisions().ok());
+    read.await.ok().flatten().map(|(_, latest)| latest)
 }

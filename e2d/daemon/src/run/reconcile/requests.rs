@@ -14,6 +14,7 @@ use crate::run::event::{Event, Outcome};
 use e2d_core::action::{Action, Kind};
 use e2d_core::id::MemberId;
 use e2d_core::lineage::LineageState;
+use e2d_core::liveness;
 use e2d_core::observe::{Hold, World};
 use e2d_core::operator::{self, Refused, Will, abandoned};
 use e2d_core::plan::{TRACKS, Track};
@@ -28,6 +29,9 @@ const MAX_WAITING: usize = 4;
 
 /// How long a cluster-wide request waits for a fresh poll of the store.
 const POLL_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// How long a cluster-wide request waits for the result of a challenge.
+const CHALLENGE_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// How long a change in a peer's state may take to arrive.
 const GOSSIP_DELAY: Duration = Duration::from_secs(3);
@@ -98,7 +102,7 @@ fn describe(request: &Request) -> String {
         Order::Defragment(member) => format!("defragment member {member}"),
         Order::Resize { change, .. } => change.to_string(),
         Order::Save => "take and verify a snapshot".to_owned(),
-        Order::Quarantine { .. } => "quarantine this node's older data to retry the restore".to_owned(),
+        Order::Quarantine { .. } => "quarantine this node's older data".to_owned(),
         Order::End { will, .. } => match will {
             Will::Pause => "pause the cluster".to_owned(),
             Will::Resume => "resume the cluster".to_owned(),
@@ -234,6 +238,11 @@ impl Reconciler {
         if recovers && is_reported && may_expire && etcd.read_at <= Some(waiting.since) {
             return true;
         }
+        if matches!(&waiting.request.order, Order::End { lost, .. } if liveness::is_pending(&self.world, lost))
+            && now.since(waiting.since) < CHALLENGE_TIMEOUT
+        {
+            return true;
+        }
         if matches!(waiting.request.order, Order::Resize { dry_run: false, .. })
             && operator::resize::awaits_members(&self.world, waiting.since)
         {
@@ -286,15 +295,17 @@ impl Reconciler {
             Order::End { will, lost, .. } => operator::end(&self.world, *will, lost, &request.by),
             Order::Quarantine { dry_run } => {
                 let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
-                let what = abandoned::find(&self.world).map(|restore| restore.consequence());
+                let what = abandoned::consequence(&self.world);
                 answer = what.map(|what| Answer::Ended { ordered: !dry_run, what, seq });
                 abandoned::release(&self.world, &request.by)
             }
             _ => operator::archive(&self.world).map(|()| Action::Archive),
         };
         match validated {
-            // A peer knows a newer lineage object than the last poll returned.
-            Err(Refused::NotLooked) if self.world.now.since(*since) < POLL_TIMEOUT => {
+            // The last poll is outdated, or a challenge has just started.
+            Err(Refused::NotLooked | Refused::Unsafe(Reason::ChallengePending { .. }))
+                if self.world.now.since(*since) < CHALLENGE_TIMEOUT =>
+            {
                 let since = *since;
                 self.wait(waiting.request, since);
             }

@@ -1,0 +1,137 @@
+//! Challenges an epoch through the backup store before its members count as lost by address alone (S1).
+//!
+//! A new disk at a member's address normally means that the member is gone. In an isolated copy of the network, such as
+//! a disaster recovery rehearsal, it does not, and the store is all that both sides share. The node that sees the new
+//! disks therefore names those members in the epoch's [`LivenessRecord`]. Every member polls the record, and answers if
+//! it is named. `query::challenge` evaluates the result.
+//!
+//! The record is separate from the lineage object, so a challenge changes nothing that the old cluster acts on.
+
+pub use crate::observe::{Challenge, LivenessRecord};
+pub use crate::query::challenge::TIMEOUT;
+
+use crate::id::{ClusterId, Epoch, MemberId, NodeId};
+use crate::lineage::LineageState;
+use crate::memory::Phase;
+use crate::observe::{LivenessSeen, Trouble, World};
+use crate::query::{challenge, membership};
+use crate::reason::Reason;
+use crate::time::Moment;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// How often a member polls the record. Three polls fit into [`TIMEOUT`].
+const MEMBER_POLL: Duration = Duration::from_secs(5);
+/// How often a challenger polls it while the result is open.
+const CHALLENGER_POLL: Duration = Duration::from_secs(1);
+/// The size limit of both lists in the record.
+const MAX_ENTRIES: usize = 64;
+
+/// What this node does with one epoch's liveness record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Duty {
+    /// The epoch of the record.
+    pub epoch: Epoch,
+    /// Its etcd cluster.
+    pub cluster: ClusterId,
+    /// This node.
+    pub node: NodeId,
+    /// Whether this node is a member, and so answers challenges.
+    pub answers: bool,
+    /// The members to challenge.
+    pub suspects: BTreeSet<NodeId>,
+    /// The poll interval.
+    pub every: Duration,
+}
+
+/// Returns `None` if this node need not poll a record.
+#[must_use]
+pub fn duty(world: &World) -> Option<Duty> {
+    let lineage = world.lineage().filter(|_| world.policy.has_store && !world.stopping)?;
+    if !matches!(lineage.state, LineageState::Live | LineageState::Pausing) {
+        return None;
+    }
+    let place = world.state.place.filter(|place| place.claim == lineage.claim.nonce);
+    let answers = world.state.phase != Phase::Abandoned
+        && place.is_some_and(|place| membership::moved_from(world, &place).is_none());
+    let suspects: BTreeSet<NodeId> =
+        challenge::suspects(world, lineage).into_iter().filter_map(|member| member.node).collect();
+    if !answers && suspects.is_empty() {
+        return None;
+    }
+    let every = if !suspects.is_empty() && is_pending(world, &[]) { CHALLENGER_POLL } else { MEMBER_POLL };
+    // The cluster ID takes several hashes to compute.
+    let cluster = place.map_or_else(|| lineage.cluster_id(), |place| place.cluster);
+    Some(Duty { epoch: lineage.epoch, cluster, node: world.node()?, answers, suspects, every })
+}
+
+/// Returns whether a request that declares these members `lost` has to wait for the result of a challenge.
+#[must_use]
+pub fn is_pending(world: &World, lost: &[MemberId]) -> bool {
+    let result = world.lineage().map(|lineage| challenge::confirm(world, lineage, lost));
+    matches!(result, Some(Err(Reason::ChallengePending { .. })))
+}
+
+impl Duty {
+    /// Returns the record to write in place of `stored`, if it needs a change.
+    #[must_use]
+    pub fn update(&self, stored: &LivenessRecord) -> Option<LivenessRecord> {
+        let mut record = stored.clone();
+        if self.answers {
+            record.shutdowns.remove(&self.node);
+            for challenge in record.challenges.iter_mut().filter(|challenge| challenge.suspects.contains(&self.node)) {
+                challenge.answered.insert(self.node);
+            }
+        }
+        if !self.suspects.is_subset(&record.shutdowns) {
+            match record.challenges.iter_mut().find(|challenge| challenge.by == self.node) {
+                Some(own) => own.suspects.extend(&self.suspects),
+                None => record.challenges.push(Challenge {
+                    by: self.node,
+                    suspects: self.suspects.clone(),
+                    answered: BTreeSet::new(),
+                }),
+            }
+            record.challenges.drain(..record.challenges.len().saturating_sub(MAX_ENTRIES));
+        }
+        (record != *stored).then_some(record)
+    }
+}
+
+/// Returns the record with the graceful shutdown of a member whose last delta is stored, if it needs a change.
+#[must_use]
+pub fn with_shutdown(world: &World, stored: &LivenessRecord) -> Option<LivenessRecord> {
+    let (lineage, node) = world.lineage().zip(world.node())?;
+    let mut record = stored.clone();
+    if record.shutdowns.len() >= MAX_ENTRIES {
+        record.shutdowns.retain(|other| lineage.recorded(*other).is_some());
+    }
+    record.shutdowns.insert(node).then_some(record)
+}
+
+impl World {
+    /// Applies a poll of a cluster's liveness record that started at `at`. The record includes this node's own update.
+    pub fn see_liveness(&mut self, cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, Trouble>) {
+        self.epoch_end.liveness_error = poll.as_ref().err().cloned();
+        let (node, now) = (self.node(), self.now);
+        let Ok(record) = poll else {
+            // The members may not reach the store either, so the challenge starts again.
+            if let Some(seen) = &mut self.epoch_end.liveness {
+                seen.open_since = None;
+            }
+            return;
+        };
+        let suspects = |record: &LivenessRecord| Some(record.challenge_by(node?)?.suspects.clone());
+        let before = self.epoch_end.liveness.take().filter(|seen| seen.cluster == cluster);
+        let unchanged = before.as_ref().filter(|seen| suspects(&seen.record) == suspects(&record));
+        self.epoch_end.liveness = Some(LivenessSeen {
+            cluster,
+            open_since: suspects(&record).map(|_| unchanged.and_then(|seen| seen.open_since).unwrap_or(now)),
+            written_at: unchanged.and_then(|seen| seen.written_at),
+            is_writing: before.as_ref().is_some_and(|seen| seen.is_writing),
+            record,
+            at,
+        });
+    }
+}

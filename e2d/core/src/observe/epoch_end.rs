@@ -1,0 +1,77 @@
+//! Observations that decide whether an epoch may end, and which data outlives it.
+
+use super::Trouble;
+use crate::id::{ArchiveId, ClusterId, NodeId, Revision};
+use crate::time::Moment;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// An epoch's liveness record in the backup store. [`crate::liveness`] describes the protocol.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct LivenessRecord {
+    /// One entry for each challenging node, oldest first.
+    pub challenges: Vec<Challenge>,
+    /// Members that stopped gracefully, stored their last delta, and have not started since.
+    pub shutdowns: BTreeSet<NodeId>,
+}
+
+/// One node's request that members which look replaced answer if they are running.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Challenge {
+    /// The challenging node.
+    pub by: NodeId,
+    /// The nodes that should answer.
+    pub suspects: BTreeSet<NodeId>,
+    /// The nodes that have answered. An answer is never withdrawn.
+    pub answered: BTreeSet<NodeId>,
+}
+
+impl LivenessRecord {
+    /// Returns the challenge that `node` has written.
+    #[must_use]
+    pub fn challenge_by(&self, node: NodeId) -> Option<&Challenge> {
+        self.challenges.iter().find(|challenge| challenge.by == node)
+    }
+}
+
+/// The last successful poll of a liveness record.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct LivenessSeen {
+    pub(crate) cluster: ClusterId,
+    pub(crate) record: LivenessRecord,
+    /// When the poll started.
+    pub(crate) at: Moment,
+    /// Since when every poll has succeeded and shown this node's challenge with the same suspects.
+    pub(crate) open_since: Option<Moment>,
+    /// When the epoch's backups were last seen to grow during the challenge.
+    pub(crate) written_at: Option<Moment>,
+    /// Whether they kept growing for longer than a dead cluster's last uploads can explain.
+    pub(crate) is_writing: bool,
+}
+
+/// The result of comparing a final snapshot with the epoch's deltas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Comparison {
+    pub(crate) snapshot: ArchiveId,
+    /// The first revision at which they differ.
+    pub(crate) conflict: Option<Revision>,
+    /// The highest revision in any delta, including deltas after a gap in the chain.
+    pub(crate) last_delta: Revision,
+}
+
+/// What this process has observed about the end of its epoch.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct EpochEnd {
+    pub(crate) liveness: Option<LivenessSeen>,
+    /// Why the last poll of the liveness record failed.
+    pub(crate) liveness_error: Option<Trouble>,
+    pub(crate) comparison: Option<Comparison>,
+    /// The revision in the stopped etcd's database, if it is readable.
+    pub(crate) disk_revision: Option<Revision>,
+    /// Whether etcd had quorum, or may have had it, when this process learned of a newer epoch.
+    pub(crate) had_quorum: bool,
+}

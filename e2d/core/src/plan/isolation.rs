@@ -1,0 +1,15 @@
+//! Keeps an empty node in a copy of the cluster's network from changing the lineage (S1).
+//!
+//! Such a node would otherwise take part in the real cluster's next pause or restore, which it reads from the store.
+
+use crate::memory::Phase;
+use crate::observe::World;
+use crate::query::challenge;
+use crate::verdict::Verdict;
+
+/// Considers whether the cluster has answered this node's challenge.
+#[must_use]
+pub fn consider(world: &World) -> Verdict {
+    let Some(lineage) = world.lineage().filter(|_| world.state.phase == Phase::Empty) else { return Verdict::Idle };
+    challenge::refutation(world, lineage, challenge::declared_lost(lineage)).map_or(Verdict::Idle, Verdict::Wait)
+}

@@ -1,0 +1,61 @@
+//! Adds observations of EC2, challenges, fencing and etcd's health to a generated world.
+
+use crate::choices::Choices;
+use crate::worlds::{self, NOW};
+use e2d_core::auth::AuthState;
+use e2d_core::cloud::{InstanceState, Listing};
+use e2d_core::id::Revision;
+use e2d_core::liveness::{self, LivenessRecord};
+use e2d_core::observe::{Seen, World};
+use e2d_core::safety;
+use e2d_core::version::{Release, Server};
+use std::time::Duration;
+
+/// Changes one thing.
+pub(crate) fn disturb(choices: &mut Choices<'_>, world: &mut World) {
+    match choices.pick(10) {
+        0 | 1 => instances(choices, world),
+        2 | 3 => challenge(choices, world),
+        4 => world.see_disk_revision(Some(Revision(choices.one_of(&[40, 41])))),
+        5 => {
+            (world.policy.discovers, world.me.zone) = (true, Some("a".to_owned()));
+            world.cloud.zones = Some(["a", "b"].map(str::to_owned).into());
+        }
+        6 => world.terminating = Some(Seen { value: Duration::from_mins(5), at: NOW - choices.age() }),
+        7 => world.etcd.stalled = choices.age(),
+        8 => world.etcd.auth = Some(AuthState { revision: 3, enabled: choices.chance(50) }),
+        _ => world.etcd.server = Some(Server { release: Release { minor: 6, patch: 16 }, ..Server::default() }),
+    }
+}
+
+/// Puts the members on instances, and lists the unreachable ones.
+fn instances(choices: &mut Choices<'_>, world: &mut World) {
+    let instance = |machine: &String| Some(format!("i-{machine}"));
+    let stored = world.store.iter_mut().flat_map(|seen| &mut seen.value.lineage).map(|(stored, _)| stored);
+    let recorded = stored.chain(&mut world.recall.lineage).flat_map(|lineage| &mut lineage.members);
+    for member in recorded.chain(&mut world.recall.members) {
+        member.instance = member.machine.as_ref().and_then(instance);
+    }
+    for word in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()) {
+        word.instance = instance(&word.machine);
+    }
+    world.me.instance = instance(&world.me.machine);
+    let asked = safety::doubted_machines(world);
+    let states = [InstanceState::Terminated, InstanceState::Running, InstanceState::Other("stopped".to_owned())];
+    let states = asked.iter().map(|id| (id.clone(), choices.one_of(&states)));
+    let states = states.chain(world.me.instance.clone().map(|own| (own, InstanceState::Running))).collect();
+    world.see_instances(Ok(Listing { asked, states }));
+}
+
+/// Makes the peers new machines, and challenges the members that they replace.
+fn challenge(choices: &mut Choices<'_>, world: &mut World) {
+    for word in world.peers.values_mut().filter_map(|peer| peer.word.as_mut()).filter(|word| word.holds_nothing()) {
+        word.machine.push_str("-new");
+        word.instance = None;
+    }
+    *world = worlds::unanswered(world);
+    let Some(duty) = liveness::duty(world).filter(|_| choices.chance(40)) else { return };
+    let mut record = duty.update(&LivenessRecord::default()).unwrap_or_default();
+    record.challenges.iter_mut().for_each(|challenge| challenge.answered.clone_from(&challenge.suspects));
+    world.see_liveness(duty.cluster, NOW, Ok(record));
+}

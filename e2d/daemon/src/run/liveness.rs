@@ -1,0 +1,91 @@
+//! Polls and updates the epoch's liveness record in the backup store, as [`e2d_core::liveness`] decides.
+//!
+//! This runs beside the plan's tracks, so that a member answers a challenge however busy it is.
+
+use super::code::Code;
+use super::context::Context;
+use super::event::Event;
+use crate::store::trouble;
+use e2d_backup::segment::Stream;
+use e2d_backup::store::Store;
+use e2d_core::liveness::{self, Duty, LivenessRecord};
+use e2d_core::observe::{Trouble, World};
+use e2d_support::error::chain;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::{mpsc, watch};
+
+/// How long a poll may take before the store is reported as unreachable.
+const POLL_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a shutdown waits for its entry. Without the entry, a later restore only takes longer.
+const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Polls the record that `wanted` names, until the reconciler exits.
+pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut wanted: watch::Receiver<Option<Duty>>) {
+    let Some(store) = context.store.clone() else { return };
+    loop {
+        let Some(duty) = wanted.borrow_and_update().clone() else {
+            if wanted.changed().await.is_err() {
+                return;
+            }
+            continue;
+        };
+        let (at, cluster, every) = (context.now(), duty.cluster, duty.every);
+        let store = store.clone();
+        let mut task = tokio::spawn(async move { poll(&*store, &duty).await });
+        // Never overlap polls: each one that hangs would occupy another blocking thread.
+        loop {
+            let (poll, is_done) = match tokio::time::timeout(POLL_TIMEOUT, &mut task).await {
+                Ok(Ok(poll)) => (poll, true),
+                Ok(Err(failed)) => (Err(Trouble::Unreachable(failed.to_string())), true),
+                Err(_) => (Err(Trouble::Unreachable(format!("timed out after {} s", POLL_TIMEOUT.as_secs()))), false),
+            };
+            if events.send(Event::Liveness { cluster, at, poll }).await.is_err() {
+                return;
+            }
+            if is_done {
+                break;
+            }
+        }
+        if let Ok(Err(_)) = tokio::time::timeout(every, wanted.changed()).await {
+            return;
+        }
+    }
+}
+
+async fn poll(store: &dyn Store, duty: &Duty) -> Result<LivenessRecord, Trouble> {
+    let stream = Stream { epoch: duty.epoch, cluster: duty.cluster };
+    let before = std::sync::OnceLock::new();
+    let change = |stored: &LivenessRecord| {
+        before.get_or_init(|| stored.clone());
+        duty.update(stored)
+    };
+    let record = e2d_backup::liveness::update(store, stream, change).await.map_err(|error| trouble(&error))?;
+    for challenge in record.challenges.iter().filter(|challenge| challenge.answered.contains(&duty.node)) {
+        let earlier = before.get().and_then(|before| before.challenge_by(challenge.by));
+        if earlier.is_none_or(|earlier| !earlier.answered.contains(&duty.node)) {
+            tracing::warn!(
+                node = %challenge.by,
+                reason = %Code::ChallengeAnswered,
+                "answered a challenge: a node in another network uses this cluster's addresses and backup store"
+            );
+        }
+    }
+    Ok(record)
+}
+
+/// Records that this member has stopped and stored its last delta, so that a restore need not challenge it.
+pub(super) async fn record_shutdown(context: &Context, world: &World) {
+    let (Some(store), Some(place)) = (&context.store, world.state.place) else { return };
+    if world.stored().is_none_or(|(stored, _)| stored.claim.nonce != place.claim) {
+        return;
+    }
+    let stream = Stream { epoch: place.epoch, cluster: place.cluster };
+    let written = e2d_backup::liveness::update(&**store, stream, |stored| liveness::with_shutdown(world, stored));
+    let error = match tokio::time::timeout(SHUTDOWN_TIMEOUT, written).await {
+        Ok(Ok(_)) => return,
+        Ok(Err(error)) => chain(&error),
+        Err(elapsed) => elapsed.to_string(),
+    };
+    tracing::info!(error, "failed to record the shutdown; a restore at this address will challenge this member");
+}

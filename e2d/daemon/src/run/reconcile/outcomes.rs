@@ -1,0 +1,99 @@
+//! Applies the outcomes of finished actions.
+
+use super::Reconciler;
+use crate::run::code::Code;
+use crate::run::event::Outcome;
+use e2d_core::action::{Action, Kind, StopReason};
+use e2d_core::id::Epoch;
+use e2d_core::observe::Seen;
+use e2d_core::plan::Track;
+
+impl Reconciler {
+    /// Applies the outcome of an action to the world, and records it.
+    pub(super) fn on_action_done(&mut self, track: Track, action: &Action, outcome: &Outcome) {
+        let kind = action.kind();
+        let now = self.world.now;
+        let decision = self.busy[track as usize].take().unwrap_or_default();
+        self.world.upkeep.archives &= track != Track::Backup;
+        let failed = match outcome {
+            Outcome::Conflict(why) | Outcome::Failed(why) => Some(why.clone()),
+            _ => None,
+        };
+        if kind == Kind::Restore {
+            self.world.restoring(None);
+        }
+        // Even a failed attempt may have changed the disk.
+        if matches!(action, Action::Restore { .. } | Action::Quarantine(_)) {
+            self.world.data = None;
+            self.inspect_disk();
+        }
+        match (action, outcome) {
+            // Requests to etcd are expected to fail while it stops.
+            (_, Outcome::Failed(why)) if self.world.stopping && track != Track::Node => {
+                tracing::info!(act = %action, why, "action cancelled by shutdown");
+            }
+            (_, Outcome::Conflict(why)) => {
+                tracing::info!(act = %action, why, "action superseded by another node's write");
+            }
+            (_, Outcome::Failed(why)) => {
+                tracing::warn!(act = %action, error = %why, reason = %kind.code(), "action failed");
+            }
+            (Action::Identify(identity), _) => self.world.identified(identity.clone()),
+            (Action::Remember(state), _) => self.world.remembered((**state).clone()),
+            (Action::Recall(recall), _) => self.world.recalled((**recall).clone()),
+            (Action::Interview { start }, _) => self.world.interviewing(*start),
+            (Action::Start(_), Outcome::Started(gate)) => self.on_etcd_started(*gate),
+            (Action::AddLearner { node, .. }, Outcome::Added(member)) => {
+                self.world.sponsor(*member, *node);
+            }
+            (Action::Stop { why: StopReason::Hung }, _) => self.world.hung(),
+            (Action::CompareDeltas { snapshot, .. }, Outcome::Compared(found)) => {
+                if let Some(revision) = found.conflict {
+                    tracing::info!(%revision, "the surviving disk contradicts the deltas; its later writes never committed");
+                }
+                self.world.compared(*snapshot, found.conflict, found.last_delta);
+            }
+            (Action::Disarm, _) => self.on_disarmed(),
+            (Action::Compact { to }, _) => self.world.compacted(*to),
+            (Action::Defragment { member, .. }, Outcome::Defragmented(done)) => self.defragmented(*member, *done),
+            (Action::LiftAlarm { members }, _) => self.world.lifted(members),
+            (Action::Archive, Outcome::Archived(receipt)) if self.is_current(receipt.epoch) => {
+                self.world.archived = Some(Seen { value: receipt.revision, at: now });
+                self.world.upkeep.replay_bytes = 0;
+            }
+            _ => {}
+        }
+        let routine = matches!(action, Action::Recall(_));
+        let message = match outcome {
+            Outcome::Conflict(message) | Outcome::Failed(message) | Outcome::Drilled { message, .. } => message.clone(),
+            _ => "done".to_owned(),
+        };
+        self.count_action(action, failed.is_none());
+        let reason = match outcome {
+            Outcome::Failed(_) => Some(kind.code().to_string()),
+            Outcome::Drilled { passed: false, .. } => Some(Code::BackupUnrestorable.to_string()),
+            _ => None,
+        };
+        match failed {
+            Some(why) => self.world.failed(kind, why),
+            None => self.world.succeeded(kind),
+        }
+        if !routine {
+            self.record(&decision, action.to_string(), message, reason);
+        }
+        self.finish_request(track, kind, outcome);
+        let stores = [Kind::WriteLineage, Kind::Archive, Kind::Conserve, Kind::ReadBack, Kind::Import, Kind::Drill];
+        // A failed restore may have marked its snapshot as damaged.
+        if stores.contains(&kind) || (kind == Kind::Restore && matches!(outcome, Outcome::Failed(_))) {
+            self.store_polling.invalidate();
+        }
+        if matches!(action, Action::AddLearner { .. } | Action::Promote { .. } | Action::Remove(_)) {
+            self.etcd_polling.member_changes += 1;
+        }
+    }
+
+    /// Returns whether this node is still in `epoch`. An action can outlast its epoch.
+    fn is_current(&self, epoch: Epoch) -> bool {
+        self.world.state.place.is_some_and(|place| place.epoch == epoch)
+    }
+}

@@ -1,0 +1,143 @@
+//! A restore rehearsal in a duplicate network, with production's addresses and backup store (S1, S16).
+
+use crate::gate;
+use anyhow::{Context as _, Result, ensure};
+use e2d_testkit::wait_for;
+use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
+use std::time::Duration;
+
+const ANSWERED: (&str, &str) = ("ChallengeAnswered", "the rehearsal challenges production");
+
+fn machines(name: &str, size: u8) -> Result<Cluster> {
+    let mut cluster = Setup::new(name, size).archives_every("1h").build()?;
+    cluster.all().try_for_each(|n| cluster.new_machine_id(n))?;
+    Ok(cluster)
+}
+
+/// Returns a production cluster whose writes are all backed up, and the stopped machines of a rehearsal.
+fn production_and_rehearsal(name: &str, size: u8) -> Result<(Cluster, Cluster)> {
+    let (mut production, mut rehearsal) = (machines(name, size)?, machines(&format!("{name}_copy"), size)?);
+    production.start_all()?;
+    production.is_whole("after bootstrap")?;
+    wait_for(PATIENCE, "a snapshot", || production.verb(production.leader()?, &["snapshot", "save"]))?;
+    rehearsal.store_at(&production.folder().join("store"));
+    Ok((production, rehearsal))
+}
+
+fn lineage(cluster: &Cluster) -> Result<String> {
+    Ok(fs_err::read_to_string(cluster.folder().join("store/lineage"))?)
+}
+
+/// Production's e2d is frozen, so it cannot answer. Its etcd keeps acknowledging writes after the rehearsal's restore.
+fn take_over(production: &mut Cluster, rehearsal: &mut Cluster) -> Result<()> {
+    production.all().try_for_each(|n| production.e2d(n)?.freeze())?;
+    rehearsal.start_all()?;
+    rehearsal.is_whole("after an unanswered challenge")?;
+    production.serves("beside the rehearsal")?;
+    for n in production.all() {
+        production.e2d(n)?.kill()?;
+    }
+    production.start_all()?;
+    production.all().try_for_each(|n| production.waits(n, "FencedWithWrites"))?;
+    ensure!(production.write().is_err(), "the fenced cluster serves");
+    Ok(())
+}
+
+#[test]
+fn an_idle_cluster_blocks_the_rehearsal() -> Result<()> {
+    let (mut production, mut rehearsal) = production_and_rehearsal("rehearsal", 3)?;
+    let before = lineage(&production)?;
+    rehearsal.start_all()?;
+    rehearsal.all().try_for_each(|n| rehearsal.waits_with(n, "ClusterAlive", "answered through the backup store"))?;
+    for request in [&["recover", "--yes"][..], &["resume"]] {
+        ensure!(rehearsal.verb(1, request).is_err(), "the rehearsal accepted {request:?}");
+    }
+    // The answer holds while production restarts, which records its shutdown.
+    production.stop_all(Duration::ZERO)?;
+    rehearsal.lasts(Duration::from_secs(7));
+    production.start_all()?;
+    production.is_whole("after its restart")?;
+    production.lost_nothing("beside the rehearsal")?;
+    ensure!(lineage(&production)? == before, "the lineage object changed");
+    rehearsal.tells("copy the backup store to another prefix")?;
+    rehearsal.passed(&gate())?;
+    production.passed(&gate().allow(ANSWERED.0, ANSWERED.1))
+}
+
+#[test]
+fn new_machines_restore_at_once_after_a_graceful_shutdown() -> Result<()> {
+    let (mut production, mut successor) = production_and_rehearsal("shutdown", 3)?;
+    production.serves("after the snapshot")?;
+    // Followers flush their last delta only once they know the epoch's first snapshot.
+    wait_for(PATIENCE, "all nodes to see the snapshot", || {
+        production.all().try_for_each(|n| {
+            ensure!(production.status(n)?["store"]["verified"].as_u64() > Some(0), "n{n} has seen none");
+            Ok(())
+        })
+    })?;
+    production.stop_all(Duration::ZERO)?;
+    successor.start_all()?;
+    successor.is_whole("after the restore")?;
+    ensure!(lineage(&production)?.contains("recorded a graceful shutdown"), "{}", lineage(&production)?);
+    successor.passed(&gate())?;
+    production.passed(&gate())
+}
+
+#[test]
+fn a_fenced_cluster_keeps_its_writes_and_continues_as_status_advises() -> Result<()> {
+    let (mut production, mut rehearsal) = production_and_rehearsal("taken_over", 3)?;
+    take_over(&mut production, &mut rehearsal)?;
+    production.tells("move `e2d` out of the data directory")?;
+    production.stop_all(Duration::ZERO)?;
+    for n in production.all() {
+        fs_err::rename(production.disk(n).join("e2d"), production.folder().join(format!("e2d{n}")))?;
+    }
+    let store = production.folder().join("new-store");
+    fs_err::create_dir(&store)?;
+    production.store_at(&store);
+    production.start_all()?;
+    production.is_whole("as a separate cluster")?;
+    production.lost_nothing("by being fenced")?;
+    wait_for(PATIENCE, "a snapshot", || production.verb(production.leader()?, &["snapshot", "save"]))?;
+    rehearsal.passed(&gate())?;
+    production.passed(&gate().allow(ANSWERED.0, ANSWERED.1))
+}
+
+#[test]
+fn a_fenced_node_gives_up_its_writes_with_the_printed_command() -> Result<()> {
+    let (mut production, mut rehearsal) = production_and_rehearsal("given_up", 1)?;
+    let restored = production.newest();
+    take_over(&mut production, &mut rehearsal)?;
+    wait_for(PATIENCE, "a snapshot", || rehearsal.verb(1, &["snapshot", "save"]))?;
+    rehearsal.passed(&gate())?;
+    let status = production.status(1)?;
+    production.types(1, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
+    production.forgive_above(restored);
+    production.is_whole("after restoring the newer epoch")?;
+    production.lost_nothing("that was backed up")?;
+    production.passed(&gate().allow(ANSWERED.0, ANSWERED.1))
+}
+
+#[test]
+fn an_old_image_warns_while_the_store_is_down_and_is_then_fenced() -> Result<()> {
+    let mut cluster = Setup::new("old_image", 1).build()?;
+    cluster.start(1)?;
+    cluster.is_whole("after bootstrap")?;
+    cluster.archived()?;
+    cluster.stop_all(Duration::ZERO)?;
+    let [image, store, away] = ["image", "store", "away"].map(|name| cluster.folder().join(name));
+    fs_err::rename(cluster.disk(1), &image)?;
+    cluster.start(1)?;
+    cluster.is_whole("after a restore")?;
+    cluster.stop_all(Duration::ZERO)?;
+    cluster.wipe(1)?;
+    fs_err::rename(&image, cluster.disk(1))?;
+    fs_err::rename(&store, &away)?;
+    cluster.start(1)?;
+    cluster.waits(1, "EpochUnconfirmed")?;
+    wait_for(PATIENCE, "a write to the old data", || cluster.etcdctl(&["put", "stale", "x"]))?;
+    fs_err::rename(&away, &store)?;
+    cluster.waits(1, "FencedWithWrites")?;
+    ensure!(cluster.write().is_err(), "the old image still serves");
+    cluster.passed(&gate())
+}

@@ -1,0 +1,119 @@
+//! Recovery from one surviving disk keeps every acknowledged write that is on that disk or in a delta (S3).
+
+use crate::gate;
+use anyhow::{Context as _, Result, ensure};
+use e2d_testkit::wait_for;
+use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
+
+/// Starts a cluster in which each node has taken a snapshot, so that a new leader takes none. Returns the leader.
+fn start(name: &str) -> Result<(Cluster, u8)> {
+    let mut cluster = Setup::new(name, 3).archives_every("1h").silence("5m").build()?;
+    for n in cluster.all() {
+        cluster.flags(n, &["--quorum-loss-policy", "auto"]);
+    }
+    cluster.start_all()?;
+    cluster.is_whole("after bootstrap")?;
+    for n in cluster.all() {
+        wait_for(PATIENCE, "a leadership transfer", || {
+            cluster.verb(n, &["take-over"])?;
+            ensure!(cluster.leader()? == n, "n{n} is not the leader");
+            Ok(())
+        })?;
+        cluster.serves("under each leader")?;
+        wait_for(PATIENCE, "a snapshot", || cluster.verb(n, &["snapshot", "save"]))?;
+    }
+    let leader = cluster.leader()?;
+    Ok((cluster, leader))
+}
+
+/// Waits until the deltas reach this revision, and returns their files, oldest first.
+fn deltas_up_to(cluster: &Cluster, revision: i64) -> Result<Vec<std::path::PathBuf>> {
+    wait_for(PATIENCE, &format!("a delta with revision {revision}"), || {
+        let epoch = fs_err::read_dir(cluster.folder().join("store/segments"))?.next().context("no deltas")??;
+        let stream = fs_err::read_dir(epoch.path())?.next().context("no deltas")??;
+        let mut files = fs_err::read_dir(stream.path())?.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
+        files.sort();
+        ensure!(files.iter().any(|file| file.to_string_lossy().contains(&format!("/{revision:020}-"))), "{files:?}");
+        Ok(files)
+    })
+}
+
+/// Strands the leader with six failed puts. The others then acknowledge and back up three writes, one in each delta.
+fn diverge(cluster: &mut Cluster, leader: u8) -> Result<Vec<std::path::PathBuf>> {
+    cluster.strand(leader, 6)?;
+    cluster.power_off(leader)?;
+    let mut deltas = Vec::new();
+    for _ in 0..3 {
+        cluster.serves("without the old leader")?;
+        deltas = deltas_up_to(cluster, cluster.newest())?;
+    }
+    Ok(deltas)
+}
+
+fn lose_the_others(cluster: &mut Cluster, survivor: u8) -> Result<()> {
+    for n in cluster.all().filter(|n| *n != survivor) {
+        cluster.power_off(n)?;
+        cluster.wipe(n)?;
+    }
+    Ok(cluster.network().heal_all()?)
+}
+
+#[test]
+fn uncommitted_writes_do_not_replace_acknowledged_ones() -> Result<()> {
+    let (mut cluster, leader) = start("stranded")?;
+    diverge(&mut cluster, leader)?;
+    lose_the_others(&mut cluster, leader)?;
+    cluster.start_all()?;
+    cluster.is_whole("after the recovery")?;
+    cluster.lost_nothing("that was in a delta")?;
+    let failed = cluster.etcdctl(&["get", "failed/", "--prefix", "--keys-only"])?;
+    ensure!(failed.trim().is_empty(), "failed writes appeared: {failed}");
+    ensure!(cluster.log(leader)?.contains("contradicts the deltas"), "the survivor had no uncommitted writes");
+    cluster.passed(&gate())
+}
+
+#[test]
+fn a_conflict_after_a_gap_in_the_deltas_waits_for_the_printed_command() -> Result<()> {
+    let (mut cluster, leader) = start("stranded_gap")?;
+    let deltas = diverge(&mut cluster, leader)?;
+    lose_the_others(&mut cluster, leader)?;
+    fs_err::remove_file(&deltas[deltas.len() - 2])?;
+    cluster.start_all()?;
+    cluster.waits(leader, "BackupsConflict")?;
+    let status = cluster.status(leader)?;
+    let restorable = status["recovery"]["revision"].as_i64().context("no revision to restore")?;
+    cluster.types(leader, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
+    cluster.forgive_above(restorable);
+    cluster.is_whole("after the restore")?;
+    cluster.lost_nothing("before the gap")?;
+    cluster.passed(&gate())
+}
+
+/// Deltas are re-encoded from watch events, so they must compare equal to etcd's own records of every kind.
+#[test]
+fn a_survivor_that_agrees_with_the_deltas_keeps_its_later_writes() -> Result<()> {
+    let (mut cluster, leader) = start("agreeing")?;
+    let granted = cluster.etcdctl(&["lease", "grant", "600"])?;
+    let lease = granted.split_whitespace().nth(1).context("no lease ID")?;
+    for command in [
+        &["put", "a/1", ""][..],
+        &["put", "a/2", "x"],
+        &["put", "b/1", "x", "--lease", lease],
+        &["put", "b/2", "x", "--lease", lease],
+        &["del", "a/", "--prefix"],
+        &["lease", "revoke", lease],
+    ] {
+        cluster.etcdctl(command)?;
+    }
+    deltas_up_to(&cluster, cluster.header()?.1)?;
+    // With every e2d frozen, these writes reach no delta.
+    cluster.all().try_for_each(|n| cluster.e2d(n)?.freeze())?;
+    cluster.serves("without backups")?;
+    cluster.power_off(leader)?;
+    lose_the_others(&mut cluster, leader)?;
+    cluster.start_all()?;
+    cluster.is_whole("after the recovery")?;
+    cluster.lost_nothing("that the survivor had")?;
+    ensure!(cluster.log(leader)?.contains("compare final snapshot"), "nothing was compared");
+    cluster.passed(&gate())
+}

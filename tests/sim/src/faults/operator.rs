@@ -1,0 +1,99 @@
+//! What an operator does: cluster-wide requests during the faults, and the documented commands afterwards.
+
+use super::Fault;
+use crate::sim::{Event, Sim};
+use e2d_core::ending::Next;
+use e2d_core::id::MemberId;
+use e2d_core::lineage::{LineageState, Source};
+use e2d_core::operator::{self, Will, abandoned};
+use e2d_core::plan::Track;
+use rand::Rng;
+use std::time::Duration;
+
+/// The name under which requests are made.
+pub(crate) const OPERATOR: &str = "an operator";
+
+/// How long an operator waits before he tries again.
+const TRY_AGAIN: Duration = Duration::from_secs(2);
+
+/// What a command on the machine does. The operator says the truth about who is lost.
+pub(super) fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
+    let lost = lost(sim);
+    let mut entropy = [0; 32];
+    sim.rng.fill_bytes(&mut entropy);
+    let runs = sim.hosts[h].runs();
+    let ordered = match &mut sim.hosts[h].process {
+        Some(process) if runs && !process.busy[Track::Members as usize] => {
+            process.world.entropy = entropy;
+            operator::end(&process.world, will, &lost, OPERATOR).map_err(|refused| refused.to_string())
+        }
+        _ => Err("e2d is down or busy".to_owned()),
+    };
+    match ordered {
+        Ok(action) => {
+            if let Some(process) = &mut sim.hosts[h].process {
+                process.busy[Track::Members as usize] = true;
+            }
+            // A hold does not stop what a person orders.
+            let held = std::mem::take(&mut sim.hosts[h].held);
+            crate::acts::begin(sim, h, Track::Members, action);
+            sim.hosts[h].held = held;
+        }
+        Err(why) => {
+            sim.note(|| format!("host{h} refuses to {will:?}: {why}"));
+            sim.look_again(h);
+            if tries > 0 {
+                sim.queue.after(TRY_AGAIN, Event::Fault(Fault::Order(h, will, tries - 1)));
+            }
+        }
+    }
+}
+
+/// The recorded members whose disks no machine has that may come back.
+fn lost(sim: &Sim) -> Vec<MemberId> {
+    let Some(lineage) = sim.stores[0].lineage() else { return vec![] };
+    let is_there = |member: MemberId| {
+        let holds = |host: &crate::host::Host| host.volume.data.as_ref().is_some_and(|disk| disk.member == member);
+        sim.hosts.iter().any(|host| !host.gone && holds(host))
+    };
+    lineage.members.iter().map(|member| member.member).filter(|member| !is_there(*member)).collect()
+}
+
+/// After so many steps without healing an operator gives up what is lost.
+const PATIENCE: usize = 20;
+
+/// What an operator does who finds the cluster paused, or without a majority for long.
+pub(crate) fn operate(sim: &mut Sim, step: usize) {
+    let Some(lineage) = sim.stores[0].lineage() else { return };
+    let is_there = |source: &Source| sim.stores[0].archive(source.archive).is_some();
+    let rests = match lineage.ending.as_ref().map(|ending| ending.next) {
+        None | Some(Next::Rest) => true,
+        Some(Next::GoOn) => false,
+        Some(Next::Restore(source)) => !is_there(&source),
+    };
+    let will = match lineage.state {
+        LineageState::Pausing | LineageState::Paused if rests => Will::Resume,
+        LineageState::Live if step >= PATIENCE && step.is_multiple_of(4) => Will::Recover,
+        _ => return,
+    };
+    if let Some(h) = sim.hosts.iter().position(|host| host.process.is_some()) {
+        sim.queue.after(Duration::from_secs(1), Event::Fault(Fault::Order(h, will, 1)));
+    }
+}
+
+/// The step at which an operator first gives up a fenced node's data. Until then, the node may rejoin automatically.
+const QUARANTINE_AFTER: usize = 10;
+
+/// Runs `e2d recover --quarantine` on each node whose status asks for it. Returns whether one accepted.
+pub(crate) fn quarantine(sim: &mut Sim, step: usize) -> bool {
+    let mut is_accepted = false;
+    for h in (0..sim.hosts.len()).filter(|_| step >= QUARANTINE_AFTER && !sim.ledger.taken_over).collect::<Vec<_>>() {
+        let Some(process) = &mut sim.hosts[h].process else { continue };
+        let Ok(action) = abandoned::release(&process.world, OPERATOR) else { continue };
+        if !std::mem::replace(&mut process.busy[Track::Node as usize], true) {
+            crate::acts::begin(sim, h, Track::Node, action);
+            is_accepted = true;
+        }
+    }
+    is_accepted
+}

@@ -1,0 +1,63 @@
+//! Models the daemon's task that polls and updates the epoch's liveness record.
+
+use crate::mutants::Mutant;
+use crate::sim::{Event, Sim};
+use crate::store::Access;
+use e2d_core::id::BootId;
+use e2d_core::liveness;
+use e2d_core::observe::Trouble;
+use e2d_core::time::Moment;
+use std::time::Duration;
+
+/// Starts a poll if the process's duty has changed.
+pub(crate) fn follow_duty(sim: &mut Sim, h: usize) {
+    let Some(process) = &mut sim.hosts[h].process else { return };
+    let mut duty = liveness::duty(&process.world);
+    if sim.setup.mutant == Some(Mutant::MembersNeverAnswer) {
+        duty.iter_mut().for_each(|duty| duty.answers = false);
+    }
+    if duty != process.duty {
+        process.duty = duty;
+        schedule(sim, h, Duration::ZERO);
+    }
+}
+
+/// Replaces the pending poll with one that starts after `delay`.
+fn schedule(sim: &mut Sim, h: usize, delay: Duration) {
+    let latency = if sim.hosts[h].access == Access::Slow { sim.millis(1_000, 8_000) } else { sim.millis(3, 60) };
+    let Some(process) = &mut sim.hosts[h].process else { return };
+    process.liveness_polls += 1;
+    let event = Event::Liveness(h, process.boot, process.liveness_polls, process.local(sim.queue.now()) + delay);
+    sim.queue.after(delay + latency, event);
+}
+
+/// Completes the poll that started at `at` on the process's clock.
+pub(crate) fn poll(sim: &mut Sim, h: usize, boot: BootId, count: u64, at: Moment) {
+    let host = &mut sim.hosts[h];
+    let is_current = |process: &&mut crate::host::Process| (process.boot, process.liveness_polls) == (boot, count);
+    let Some(process) = host.process.as_mut().filter(is_current) else { return };
+    let Some(duty) = process.duty.clone() else { return };
+    let result = if host.access.answers() {
+        let record = sim.stores[host.store].liveness.entry(duty.cluster).or_default();
+        if let Some(next) = duty.update(record) {
+            *record = next;
+        }
+        Ok(record.clone())
+    } else {
+        Err(Trouble::Unreachable("no answer".into()))
+    };
+    process.world.see_liveness(duty.cluster, at, result);
+    schedule(sim, h, duty.every);
+}
+
+/// Records the graceful shutdown of a member that has stored its last delta.
+pub(crate) fn record_shutdown(sim: &mut Sim, h: usize) {
+    let host = &sim.hosts[h];
+    let world = host.process.as_ref().map(|process| &process.world);
+    let Some(world) = world.filter(|world| world.stopping && host.access.answers()) else { return };
+    let Some(recording) = e2d_core::plan::changes::rest(world) else { return };
+    let record = sim.stores[host.store].liveness.entry(recording.place.cluster).or_default();
+    if let Some(next) = liveness::with_shutdown(world, record) {
+        *record = next;
+    }
+}

@@ -1,0 +1,101 @@
+//! A restore rehearsal: empty hosts in a duplicate network, with the members' addresses and the same backup store.
+//!
+//! The rehearsal must not change the lineage while a member can answer its challenge (S1). If none can, it may take
+//! over. Two clusters then exist, and the run checks only that the old one is fenced and keeps its data (S6, S16).
+
+use crate::faults::Fault;
+use crate::faults::schedule::Drawn;
+use crate::host::Host;
+use crate::setup::Sharing;
+use crate::sim::{Event, Sim};
+use crate::store::Access;
+use e2d_core::action::Action;
+use e2d_core::lineage::{Lineage, LineageState};
+use e2d_core::liveness;
+use e2d_core::operator::Will;
+use rand::RngExt;
+use std::time::Duration;
+
+/// The faults of the scenario. The seed selects whether the cluster is idle, and whether it loses the store.
+pub(crate) fn faults(sim: &mut Sim) -> Drawn {
+    let at = sim.millis(40_000, 50_000);
+    let later = at + Duration::from_mins(1);
+    let store = |when, access| (0..sim.setup.hosts).map(|h| (when, Fault::Store(h, access))).collect::<Drawn>();
+    let mut drawn = vec![(at, Fault::Rehearse), (later + Duration::from_secs(40), Fault::Heal)];
+    match sim.setup.seed % 4 {
+        0 => {}
+        1 => {
+            drawn.extend([(at.saturating_sub(Duration::from_secs(10)), Fault::Idle(true)), (later, Fault::Idle(false))])
+        }
+        2 => drawn.extend([store(at, Access::Down), store(later, Access::Open)].concat()),
+        // The answer still counts during a later outage.
+        _ => drawn.extend([store(at + Duration::from_secs(25), Access::Down), store(later, Access::Open)].concat()),
+    }
+    drawn
+}
+
+/// Starts one host for each member. Their operator may also try to recover the cluster from there.
+pub(crate) fn start(sim: &mut Sim) {
+    let is_first = sim.hosts.len() == sim.setup.hosts && sim.setup.sharing == Sharing::One;
+    let Some(lineage) = sim.stores[0].lineage().filter(|lineage| is_first && lineage.state == LineageState::Live)
+    else {
+        return;
+    };
+    let is_member = |h: &usize| lineage.members.iter().any(|member| member.peer_url == sim.hosts[*h].peer_url);
+    for original in (0..sim.setup.hosts).filter(is_member).collect::<Vec<_>>() {
+        let (h, delay) = (sim.hosts.len(), sim.millis(0, 4_000));
+        sim.hosts.push(Host { is_duplicate: true, ..Host::new(original) });
+        sim.queue.after(delay, Event::Fault(Fault::PowerOn(h)));
+        if sim.rng.random_bool(0.2) {
+            sim.queue.after(delay + Duration::from_secs(3), Event::Fault(Fault::Order(h, Will::Recover, 12)));
+        }
+    }
+}
+
+/// Removes the hosts of a rehearsal that has not taken over.
+pub(crate) fn end(sim: &mut Sim) {
+    for h in (sim.setup.hosts..sim.hosts.len()).filter(|_| !sim.ledger.taken_over).collect::<Vec<_>>() {
+        sim.power_off(h);
+        sim.hosts[h].gone = true;
+    }
+}
+
+/// Tracks since when each member could have answered a challenge. Runs once per heartbeat.
+pub(crate) fn note_answerable(sim: &mut Sim) {
+    let now = sim.queue.now();
+    for host in &mut sim.hosts {
+        let is_member = |process: &crate::host::Process| {
+            let (world, state) = (&process.world, &host.volume.state);
+            let is_current = |lineage: &Lineage| {
+                is_challenged(lineage) && state.place.is_some_and(|place| place.claim == lineage.claim.nonce)
+            };
+            !world.stopping && state.home.as_ref() == Some(&host.peer_url) && world.lineage().is_some_and(is_current)
+        };
+        let is_able = host.runs() && host.access == Access::Open && host.process.as_ref().is_some_and(is_member);
+        host.answerable_since = is_able.then(|| host.answerable_since.unwrap_or(now));
+    }
+}
+
+/// Checks a rehearsal host's decision to write the lineage object.
+pub(crate) fn begins(sim: &mut Sim, h: usize, action: &Action) {
+    if !sim.hosts[h].is_duplicate || sim.ledger.taken_over || !matches!(action, Action::WriteLineage { .. }) {
+        return;
+    }
+    let known = sim.hosts[h].volume.recall.lineage.as_ref();
+    let Some(lineage) = known.filter(|lineage| is_challenged(lineage)) else { return };
+    let now = sim.queue.now();
+    let can_answer = |host: &Host| {
+        let is_listed = host.volume.node().and_then(|node| lineage.recorded(node)).is_some_and(|member| {
+            member.peer_url == host.peer_url
+                && host.volume.data.as_ref().is_some_and(|disk| disk.member == member.member)
+        });
+        is_listed && host.answerable_since.is_some_and(|since| now.since(since) >= liveness::TIMEOUT)
+    };
+    if let Some(member) = sim.hosts.iter().position(can_answer) {
+        sim.breach("S1", &format!("host{h} in a duplicate network ends the epoch, although host{member} can answer"));
+    }
+}
+
+fn is_challenged(lineage: &Lineage) -> bool {
+    matches!(lineage.state, LineageState::Live | LineageState::Pausing)
+}
