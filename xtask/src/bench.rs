@@ -7,6 +7,7 @@ use crate::parts::{self, EtcdVersion, Part};
 use crate::program::{self, cargo};
 use crate::workspace::Workspace;
 use anyhow::{Context, Result, bail};
+use camino::Utf8Path;
 use clap::ValueEnum;
 use std::process::ExitCode;
 use tokio::signal::unix::{SignalKind, signal};
@@ -34,19 +35,34 @@ pub(crate) enum Benchmark {
     Idle,
     #[value(name = "T12")]
     Scale,
-    /// All of them.
+    /// Needs `--previous`.
+    #[value(name = "T13")]
+    Regression,
+    /// All except T13.
     All,
 }
 
 impl Benchmark {
     fn names(wanted: &[Self]) -> Vec<String> {
         let all = wanted.contains(&Self::All);
-        let chosen = Self::value_variants().iter().filter(|one| **one != Self::All && (all || wanted.contains(one)));
+        let is_wanted = |one: &Self| wanted.contains(one) || (all && *one != Self::Regression);
+        let chosen = Self::value_variants().iter().filter(|one| **one != Self::All && is_wanted(one));
         chosen.filter_map(|one| Some(one.to_possible_value()?.get_name().to_owned())).collect()
     }
 }
 
-pub(crate) fn run(workspace: &Workspace, wanted: &[Benchmark], runs: Option<u16>, record: bool) -> Result<ExitCode> {
+pub(crate) fn run(
+    workspace: &Workspace,
+    wanted: &[Benchmark],
+    runs: Option<u16>,
+    previous: Option<&Utf8Path>,
+    record: bool,
+) -> Result<ExitCode> {
+    if wanted.contains(&Benchmark::Regression) && previous.is_none() {
+        bail!("T13 needs --previous, the e2d binary of the previous release");
+    }
+    let previous =
+        previous.map(|path| path.canonicalize_utf8().with_context(|| format!("cannot open {path}"))).transpose()?;
     if !rustix::process::geteuid().is_root() {
         bail!("benchmarks require root to create network namespaces");
     }
@@ -67,6 +83,7 @@ pub(crate) fn run(workspace: &Workspace, wanted: &[Benchmark], runs: Option<u16>
         arguments.push(format!("--simulator={}", workspace.target.join("sim/e2d-sim")));
     }
     arguments.extend(runs.map(|runs| format!("--runs={runs}")));
+    arguments.extend(previous.map(|path| format!("--previous={path}")));
     if record {
         arguments.push(format!("--record={}", workspace.root.join("docs/benchmarks")));
     }

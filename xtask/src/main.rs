@@ -113,6 +113,9 @@ enum Verb {
         /// Repetitions [default: depends on the benchmark].
         #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
         runs: Option<u16>,
+        /// The e2d binary of the previous release, which T13 compares this build with.
+        #[arg(long, value_name = "PATH")]
+        previous: Option<Utf8PathBuf>,
         /// Writes docs/benchmarks.md and the raw samples beside it.
         #[arg(long)]
         record: bool,
@@ -146,7 +149,9 @@ fn run(verb: Verb) -> Result<ExitCode> {
         Verb::Sim { arguments } => sim::run(&workspace, &arguments),
         Verb::Fuzz { target, seconds } => fuzz::run(&workspace, &target, seconds),
         Verb::E2e { suite, all_versions, all_minors } => e2e::run(&workspace, &suite, all_versions, all_minors),
-        Verb::Bench { names, runs, record } => bench::run(&workspace, &names, runs, record),
+        Verb::Bench { names, runs, previous, record } => {
+            bench::run(&workspace, &names, runs, previous.as_deref(), record)
+        }
         Verb::Ci => Ok(ci::run(&workspace)),
     }
 }

@@ -18,6 +18,7 @@ mod patience;
 mod pause;
 mod plain;
 mod record;
+mod regression;
 mod replace;
 mod run;
 mod scale;
@@ -48,6 +49,9 @@ struct Arguments {
     /// The e2d that is measured.
     #[arg(long)]
     e2d: Utf8PathBuf,
+    /// The e2d of the previous release, for T13.
+    #[arg(long)]
+    previous: Option<Utf8PathBuf>,
     /// The simulator, for the part of T3 that is simulated.
     #[arg(long)]
     simulator: Option<Utf8PathBuf>,
@@ -79,6 +83,8 @@ enum Name {
     T9,
     #[value(name = "T12")]
     T12,
+    #[value(name = "T13")]
+    T13,
 }
 
 impl Name {
@@ -94,6 +100,7 @@ impl Name {
             Self::T8 => "T8",
             Self::T9 => "T9",
             Self::T12 => "T12",
+            Self::T13 => "T13",
         }
     }
 }
@@ -115,7 +122,8 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
     let runs = arguments.runs.map(usize::from);
     let mut well = true;
     for name in arguments.names {
-        let run = Run::new(name.as_str(), programs.clone(), runs, arguments.simulator.clone())?;
+        let mut run = Run::new(name.as_str(), programs.clone(), runs, arguments.simulator.clone())?;
+        run.previous = arguments.previous.clone().map(|e2d| Programs { e2d, ..programs.clone() });
         let record = run.inside(async |record| match name {
             Name::T1 => Box::pin(birth::measure(&run, record)).await,
             Name::T2 => Box::pin(replace::measure(&run, record)).await,
@@ -127,6 +135,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T8 => Box::pin(hand_over::measure(&run, record)).await,
             Name::T9 => Box::pin(idle::measure(&run, record)).await,
             Name::T12 => Box::pin(scale::measure(&run, record)).await,
+            Name::T13 => Box::pin(regression::measure(&run, record)).await,
         })?;
         tell(&record);
         well &= record.is_well();

@@ -14,6 +14,8 @@ pub(crate) struct Run {
     pub(crate) network: Network,
     /// The programs on them.
     pub(crate) programs: Programs,
+    /// The same, with the e2d of the previous release.
+    pub(crate) previous: Option<Programs>,
     /// How often, if the user says so.
     pub(crate) runs: Option<usize>,
     /// The simulator, for what is simulated.
@@ -33,7 +35,16 @@ impl Run {
     ) -> Result<Self> {
         let runs_said = runs.map(|runs| format!(" --runs {runs}")).unwrap_or_default();
         let command = format!("cargo xtask bench {name}{runs_said} --record");
-        Ok(Self { network: Network::new(MACHINES)?, programs, runs, simulator, name, command, begun: Instant::now() })
+        Ok(Self {
+            network: Network::new(MACHINES)?,
+            programs,
+            previous: None,
+            runs,
+            simulator,
+            name,
+            command,
+            begun: Instant::now(),
+        })
     }
 
     /// Runs a benchmark among the machines: its sockets are the hub's.

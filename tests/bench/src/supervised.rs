@@ -27,7 +27,8 @@ pub(crate) enum Store {
 pub(crate) struct Supervised<'a> {
     /// Its machines.
     pub(crate) machines: Machines<'a>,
-    programs: &'a Programs,
+    /// What the machines run from their next start.
+    pub(crate) programs: &'a Programs,
     store: Store,
     s3: Option<(S3Server, Scratch)>,
     size: u8,
@@ -71,11 +72,31 @@ impl<'a> Supervised<'a> {
         self.machines.folder().join("store")
     }
 
+    /// Gives every machine a new `/etc/machine-id` from its next start. By default, all share the host's.
+    pub(crate) fn replace_machines(&self) -> Result<()> {
+        for n in self.seats() {
+            fs_err::write(
+                self.machine_id(n),
+                fs_err::read_to_string("/proc/sys/kernel/random/uuid")?.replace('-', ""),
+            )?;
+        }
+        Ok(())
+    }
+
+    fn machine_id(&self, n: u8) -> Utf8PathBuf {
+        self.machines.folder().join(format!("machine-id{n}"))
+    }
+
     /// Starts e2d on a machine.
     pub(crate) fn start(&mut self, n: u8) -> Result<()> {
         let last = if self.size == 1 { 1 } else { MACHINES };
         let peers: Vec<String> = (1..=last).map(|n| self.machines.address(n)).collect();
         let mut run = self.machines.command(n, &self.programs.e2d);
+        if self.machine_id(n).exists() {
+            let script = r#"{ [ ! -e /etc/machine-id ] || mount --bind "$0" /etc/machine-id; } && exec "$@""#;
+            run = self.machines.command(n, "unshare".into());
+            run.args(["--mount", "sh", "-c", script]).arg(self.machine_id(n)).arg(&self.programs.e2d);
+        }
         run.args(["run", "--insecure", "--log-format", "json", "--host", &self.machines.address(n)])
             .args(["--required-cluster-size", &self.size.to_string(), "--bootstrap-addrs", &peers.join(",")])
             .args(["--etcd-bin-dir", self.programs.etcd.as_str(), "--data-dir", self.machines.data_dir(n).as_str()])

@@ -1,0 +1,103 @@
+//! T13: a snapshot, and a scale to zero and back, compared with the previous release in the same run.
+
+use crate::data::{self, Data};
+use crate::machines::Programs;
+use crate::member;
+use crate::patience::{rest, until};
+use crate::record::{Record, Series, Verdict};
+use crate::run::{Run, SETTLED, seconds};
+use crate::supervised::{Store, Supervised};
+use anyhow::{Context, Result, ensure};
+use std::time::{Duration, Instant};
+
+const RUNS: usize = 7;
+const MEGABYTES: u64 = 256;
+/// The largest acceptable ratio of the medians.
+const GOAL: f64 = 1.05;
+const STEPS: [&str; 3] = ["snapshot", "graceful shutdown", "restore on new machines"];
+
+pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
+    let previous = run.previous.as_ref().context("T13 needs --previous, the e2d binary of the previous release")?;
+    record.what = "Three nodes with a directory store alternate between this build and the previous release. Each run \
+        times `e2d snapshot save`, then the exit of all nodes after SIGTERM, and then the first acknowledged write on \
+        three empty machines with the same addresses and new machine IDs."
+        .into();
+    record.goal = format!("snapshot, and shutdown plus restore: ≤ {GOAL} × the previous release");
+    record.data_set = format!("{MEGABYTES} MB of {}", data::ABOUT);
+    record.checked = "all objects and the last write before the shutdown are present".into();
+    record.command = format!("{} --previous PATH", record.command);
+    let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
+    cluster.replace_machines()?;
+    cluster.start_all()?;
+    cluster.whole(&cluster.seats()).await?;
+    let data = Data::write(&cluster.machines.address(1), MEGABYTES).await?;
+    let builds = [("previous release", previous), ("this build", &run.programs)];
+    let mut series = builds.map(|(name, _)| STEPS.map(|step| Series::new(&format!("{name}: {step}"), "s")));
+    let runs = run.runs.unwrap_or(RUNS);
+    for turn in 0..runs {
+        // Neither build always goes first.
+        for build in [turn % 2, 1 - turn % 2] {
+            let (name, programs) = builds[build];
+            let took = once(&mut cluster, programs, data, &format!("bench/regression/{turn}/{build}")).await?;
+            series[build].iter_mut().zip(took).for_each(|(series, seconds)| series.add(seconds, ""));
+            run.say(&format!("{}/{runs}: {name}: {took:.2?} s", turn + 1));
+        }
+    }
+    let ratio = |steps: std::ops::Range<usize>| {
+        let total = |build: usize| series[build][steps.clone()].iter().map(Series::median).sum::<Option<f64>>();
+        Some(total(1)? / total(0)?)
+    };
+    for (what, steps) in [("snapshot", 0..1), ("shutdown and restore", 1..3)] {
+        record.verdicts.push(Verdict::at_most(
+            &format!("{what}: ≤ {GOAL} × the previous release"),
+            ratio(steps),
+            GOAL,
+            "×",
+        ));
+    }
+    record.series.extend(series.into_iter().flatten());
+    cluster.well()
+}
+
+/// Returns the seconds of each of [`STEPS`].
+async fn once<'a>(cluster: &mut Supervised<'a>, programs: &'a Programs, data: Data, key: &str) -> Result<[f64; 3]> {
+    let seats = cluster.seats();
+    let addresses: Vec<String> = seats.iter().map(|n| cluster.machines.address(*n)).collect();
+    cluster.recorded(cluster.whole(&seats).await?.revision).await?;
+    cluster.machines.power_off_all(&seats)?;
+    cluster.programs = programs;
+    cluster.start_all()?;
+    cluster.whole(&seats).await?;
+    rest(SETTLED).await?;
+    let client = member::client(&addresses[0]).await?;
+    let snapshot = until("a snapshot", async || {
+        let leader = cluster.whole(&seats).await?.leader;
+        let begun = Instant::now();
+        cluster.verb(leader, &["snapshot", "save"]).await?;
+        Ok(seconds(begun, Instant::now()))
+    });
+    let (snapshot, _) = snapshot.await?;
+    rest(SETTLED).await?;
+    member::put(&client, key.to_owned(), vec![]).await?;
+    drop(client);
+
+    let begun = Instant::now();
+    for n in &seats {
+        cluster.machines.process(*n).context("not running")?.terminate()?;
+    }
+    for n in &seats {
+        let status = cluster.machines.process(*n).context("not running")?.wait(Duration::from_mins(1))?;
+        ensure!(status.success(), "n{n} exited with {status}");
+    }
+    let shutdown = seconds(begun, Instant::now());
+
+    seats.iter().try_for_each(|n| cluster.machines.wipe(*n))?;
+    cluster.replace_machines()?;
+    let begun = Instant::now();
+    cluster.start_all()?;
+    let restore = seconds(begun, member::first_write(&addresses).await?);
+    cluster.whole(&seats).await?;
+    ensure!(data::count(&member::client(&addresses[0]).await?, key).await? == 1, "{key} is lost");
+    data.check(&addresses[0]).await?;
+    Ok([snapshot, shutdown, restore])
+}
