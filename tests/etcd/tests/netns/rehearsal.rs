@@ -99,7 +99,7 @@ fn a_fenced_cluster_keeps_its_writes_and_continues_as_status_advises() -> Result
     production.is_whole("as a separate cluster")?;
     production.lost_nothing("by being fenced")?;
     wait_for(PATIENCE, "a snapshot", || production.verb(production.leader()?, &["snapshot", "save"]))?;
-    rehearsal.passed(&gate())?;
+    rehearsal.passed(&gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
     production.passed(&gate().allow(ANSWERED.0, ANSWERED.1))
 }
 
@@ -109,7 +109,7 @@ fn a_fenced_node_gives_up_its_writes_with_the_printed_command() -> Result<()> {
     let restored = production.newest();
     take_over(&mut production, &mut rehearsal)?;
     wait_for(PATIENCE, "a snapshot", || rehearsal.verb(1, &["snapshot", "save"]))?;
-    rehearsal.passed(&gate())?;
+    rehearsal.passed(&gate().allow(ANSWERED.0, "fenced nodes challenge the newer epoch"))?;
     let status = production.status(1)?;
     production.types(1, status["fixes"][0]["command"].as_str().context("no command")?, &[])?;
     production.forgive_above(restored);
