@@ -6,7 +6,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::database::{Database, KeyValue, Lease, Position, Record};
 use e2d_backup::keys::{FileKey, Keys, MasterKey, Rewrapped};
 use e2d_backup::segment::{self, Joint, ReplayError, Segment, SegmentError, SegmentName, Stream, Writer, replay};
-use e2d_backup::store::{Fault, MemoryStore, Store};
+use e2d_backup::store::{Fault, Key, MemoryStore, Store};
 use e2d_core::id::{ClusterId, Digest, Epoch, Nonce, Revision};
 use jiff::Timestamp;
 use proptest::prelude::*;
@@ -137,6 +137,19 @@ async fn a_comparison_finds_the_first_revision_that_differs() {
     assert_eq!(compared(change(21), &[(0, 30)]).await, (None, 30), "beyond the database");
     let shorten = |records: &mut Vec<Record>| drop(records.remove(first_of(records, 6).unwrap() - 1));
     assert_eq!(compared(shorten, &[(0, 5)]).await, (Some(5), 5), "a smaller transaction");
+}
+
+#[tokio::test]
+async fn a_comparison_skips_deltas_whose_key_is_missing() {
+    let (base, keys) = (base(), keys(1));
+    let store: Arc<dyn Store> = Arc::new(MemoryStore::new());
+    let (all, end) = (history(base.last, 10), Revision(base.last.0 + 10));
+    write(&store, &keys, &[segment(&base, &all, (base.last, end))]).await;
+    add(&store, &keys, &base, end.0).await.unwrap();
+    let (_, key) = segment::key_places(&*store).await.unwrap().remove(0);
+    store.delete(&Key::new(key.to_string()).unwrap()).await.unwrap();
+    let found = segment::compare(&store, &keys, STREAM, &base.path, base.last).await.unwrap();
+    assert_eq!((found.conflict, found.last_delta), (None, end));
 }
 
 proptest! {

@@ -158,6 +158,8 @@ pub enum Action {
         snapshot: ArchiveId,
         /// Revisions up to this one are known to agree.
         after: Revision,
+        /// The last revision of the deltas in the store view, which may list deltas that have since been deleted.
+        listed: Revision,
     },
 }
 

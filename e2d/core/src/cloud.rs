@@ -47,7 +47,10 @@ impl World {
         });
         self.cloud.error = result.as_ref().err().cloned();
         let Ok(listing) = result else { return };
-        let is_running = |id: &&String| listing.states.get(*id) == Some(&InstanceState::Running);
+        let is_running = |id: &&String| {
+            let stays = |state: &InstanceState| state.is_unknown() && self.cloud.running.contains(*id);
+            listing.states.get(*id).is_some_and(|state| *state == InstanceState::Running || stays(state))
+        };
         self.cloud.running = listing.asked.iter().filter(is_running).cloned().collect();
         let mut terminated = Vec::new();
         for id in listing.asked {

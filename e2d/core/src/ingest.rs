@@ -118,11 +118,7 @@ impl World {
             return;
         };
         let Some(since) = seen.open_since.filter(|_| lineage.state == LineageState::Live) else { return };
-        let reach = |view: &StoreView| {
-            let current = view.archives.iter().filter(|archive| archive.epoch == lineage.epoch && !archive.sealed);
-            current.filter(|archive| archive.lineage == lineage.lineage).map(|archive| archive.reaches).max()
-        };
-        if reach(view) > reach(&before.value) {
+        if challenge::backed_up(view, lineage) > challenge::backed_up(&before.value, lineage) {
             // One late upload, or one that a cached listing hid, only restarts the timeout.
             seen.is_writing |= seen.written_at.is_some() && self.now.since(since) >= challenge::TIMEOUT;
             seen.written_at = Some(self.now);

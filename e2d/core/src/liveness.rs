@@ -10,7 +10,7 @@
 pub use crate::observe::{Challenge, LivenessRecord};
 pub use crate::query::challenge::TIMEOUT;
 
-use crate::id::{ClusterId, Epoch, MemberId, NodeId};
+use crate::id::{ClusterId, Epoch, MemberId, NodeId, Revision};
 use crate::lineage::LineageState;
 use crate::memory::Phase;
 use crate::observe::{LivenessSeen, Trouble, World};
@@ -41,6 +41,8 @@ pub struct Duty {
     pub answers: bool,
     /// The members to challenge.
     pub suspects: BTreeSet<NodeId>,
+    /// The last revision in the epoch's backups, if there are suspects.
+    pub backed_up: Revision,
     /// The poll interval.
     pub every: Duration,
 }
@@ -63,7 +65,10 @@ pub fn duty(world: &World) -> Option<Duty> {
     let every = if !suspects.is_empty() && is_pending(world, &[]) { CHALLENGER_POLL } else { MEMBER_POLL };
     // The cluster ID takes several hashes to compute.
     let cluster = place.map_or_else(|| lineage.cluster_id(), |place| place.cluster);
-    Some(Duty { epoch: lineage.epoch, cluster, node: world.node()?, answers, suspects, every })
+    // A changed duty starts a poll, so a member's duty must not change with every delta.
+    let view = world.store.as_ref().filter(|_| !suspects.is_empty());
+    let backed_up = view.and_then(|seen| challenge::backed_up(&seen.value, lineage)).unwrap_or_default();
+    Some(Duty { epoch: lineage.epoch, cluster, node: world.node()?, answers, suspects, backed_up, every })
 }
 
 /// Returns whether a request that declares these members `lost` has to wait for the result of a challenge.
@@ -84,7 +89,7 @@ impl Duty {
                 challenge.answered.insert(self.node);
             }
         }
-        if !self.suspects.is_subset(&record.shutdowns) {
+        if !self.suspects.iter().all(|node| record.has_shut_down(*node, self.backed_up)) {
             match record.challenges.iter_mut().find(|challenge| challenge.by == self.node) {
                 Some(own) => own.suspects.extend(&self.suspects),
                 None => record.challenges.push(Challenge {
@@ -99,15 +104,17 @@ impl Duty {
     }
 }
 
-/// Returns the record with the graceful shutdown of a member whose last delta is stored, if it needs a change.
+/// Returns the record with this member's graceful shutdown at `revision`, if it needs a change.
 #[must_use]
-pub fn with_shutdown(world: &World, stored: &LivenessRecord) -> Option<LivenessRecord> {
+pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord) -> Option<LivenessRecord> {
     let (lineage, node) = world.lineage().zip(world.node())?;
     let mut record = stored.clone();
     if record.shutdowns.len() >= MAX_ENTRIES {
         record.shutdowns.retain(|other| lineage.recorded(*other).is_some());
     }
-    record.shutdowns.insert(node).then_some(record)
+    record.shutdowns.insert(node);
+    record.shutdown_revision = record.shutdown_revision.max(revision);
+    (record != *stored).then_some(record)
 }
 
 impl World {

@@ -241,7 +241,7 @@ fn effect(sim: &mut Sim, act: &Act) -> Outcome {
         Action::Archive => return Effect::archive(sim, h),
         Action::Conserve => return Effect::conserve(sim, h),
         Action::ReadBack { archive } => return Effect::read_back(sim, h, *archive),
-        Action::CompareDeltas { snapshot, after } => return Effect::compare(sim, h, *snapshot, *after),
+        Action::CompareDeltas { snapshot, after, .. } => return Effect::compare(sim, h, *snapshot, *after),
         Action::Import => return Effect::import(sim, h),
         Action::TransferLeadership { to } => return crate::resize::transfer_leadership(sim, h, *to),
         Action::Prune => return prune::prune(sim, h),
@@ -340,8 +340,8 @@ fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
                 process.world.archived = revision.map(|value| Seen { value, at: now });
             }
         }
-        (Action::CompareDeltas { snapshot, .. }, Outcome::Compared(conflict, last_delta)) => {
-            world.compared(snapshot, *conflict, *last_delta);
+        (Action::CompareDeltas { snapshot, listed, .. }, Outcome::Compared(conflict, last_delta)) => {
+            world.compared(snapshot, *conflict, listed.max(*last_delta));
         }
         (Action::WriteLineage { lineage, .. }, Outcome::Ok) => process.memo.wrote(&lineage),
         (Action::Refuse { why }, _) => {

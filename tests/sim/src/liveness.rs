@@ -56,8 +56,9 @@ pub(crate) fn record_shutdown(sim: &mut Sim, h: usize) {
     let world = host.process.as_ref().map(|process| &process.world);
     let Some(world) = world.filter(|world| world.stopping && host.access.answers()) else { return };
     let Some(recording) = e2d_core::plan::changes::rest(world) else { return };
+    let Some(disk) = &host.volume.data else { return };
     let record = sim.stores[host.store].liveness.entry(recording.place.cluster).or_default();
-    if let Some(next) = liveness::with_shutdown(world, record) {
+    if let Some(next) = liveness::with_shutdown(world, disk.applied.keys.revision, record) {
         *record = next;
     }
 }

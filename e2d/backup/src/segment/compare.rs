@@ -26,7 +26,7 @@ pub struct Compared {
     pub last_delta: Revision,
 }
 
-/// Compares the revisions after `after` that both the database and a delta hold. Damaged deltas are skipped.
+/// Compares the revisions after `after` that both the database and a delta hold. Unusable deltas are skipped.
 pub async fn compare(
     store: &Arc<dyn Store>,
     keys: &Keys,
@@ -48,15 +48,13 @@ pub async fn compare(
         let (fetched, compared) = tokio::join!(fetch(store, keys, deltas, sender, &read_bytes), comparing);
         let conflict;
         (history, conflict) = compared.map_err(failed)?;
-        match fetched.err().filter(|_| conflict.is_none()) {
-            None => return Ok(Compared { conflict, last_delta }),
-            Some(ref error @ (SegmentError::Damaged { segment, .. } | SegmentError::Gone(segment))) => {
-                tracing::warn!(reason = %Code::DeltaSkipped, %error, "cannot compare a delta; skipping it");
-                // Deltas arrive in order, so the earlier ones have been compared.
-                pending.retain(|name, _| *name > segment);
-            }
-            Some(error) => return Err(error.into()),
-        }
+        let Some(error) = fetched.err().filter(|_| conflict.is_none()) else {
+            return Ok(Compared { conflict, last_delta });
+        };
+        let Some(first) = pending.keys().copied().find(|name| error.rules_out(name)) else { return Err(error.into()) };
+        tracing::warn!(reason = %Code::DeltaSkipped, %error, "cannot compare a delta; skipping it");
+        // Deltas arrive in order, so the earlier ones have been compared.
+        pending.retain(|name, _| *name > first && !error.rules_out(name));
     }
 }
 

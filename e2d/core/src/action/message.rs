@@ -61,7 +61,7 @@ impl fmt::Display for Action {
             Self::ReadBack { archive } => {
                 write!(f, "verify snapshot {archive}, which is newer than all verified snapshots")
             }
-            Self::CompareDeltas { snapshot, after } => {
+            Self::CompareDeltas { snapshot, after, .. } => {
                 write!(f, "compare final snapshot {snapshot} with the deltas after revision {after}")
             }
             Self::Prune => f.write_str("prune expired backups"),

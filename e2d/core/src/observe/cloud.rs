@@ -16,6 +16,20 @@ pub enum InstanceState {
     Other(String),
 }
 
+impl InstanceState {
+    const UNKNOWN: &str = "in an unknown state";
+
+    /// Returns the state of an instance that EC2 cannot describe, as during a zone outage.
+    #[must_use]
+    pub fn unknown(cause: &str) -> Self {
+        Self::Other(format!("{} ({cause})", Self::UNKNOWN))
+    }
+
+    pub(crate) fn is_unknown(&self) -> bool {
+        matches!(self, Self::Other(state) if state.starts_with(Self::UNKNOWN))
+    }
+}
+
 /// Why an instance is not proved terminated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Unproved {

@@ -15,6 +15,8 @@ pub struct LivenessRecord {
     pub challenges: Vec<Challenge>,
     /// Members that stopped gracefully, stored their last delta, and have not started since.
     pub shutdowns: BTreeSet<NodeId>,
+    /// The highest revision at which a member stopped.
+    pub shutdown_revision: Revision,
 }
 
 /// One node's request that members which look replaced answer if they are running.
@@ -31,6 +33,14 @@ pub struct Challenge {
 }
 
 impl LivenessRecord {
+    /// Returns whether `node` is known to be stopped, given the last revision in the epoch's backups.
+    ///
+    /// A later revision shows that the epoch has run since. Its members may run e2d 0.1.0, which withdraws no entry.
+    #[must_use]
+    pub fn has_shut_down(&self, node: NodeId, backed_up: Revision) -> bool {
+        self.shutdowns.contains(&node) && backed_up <= self.shutdown_revision
+    }
+
     /// Returns the challenge that `node` has written.
     #[must_use]
     pub fn challenge_by(&self, node: NodeId) -> Option<&Challenge> {

@@ -1,8 +1,8 @@
 //! Whether members that are proved gone only by their address have failed a challenge (S1). See [`crate::liveness`].
 
-use crate::id::MemberId;
+use crate::id::{MemberId, Revision};
 use crate::lineage::{Lineage, LineageState, Recorded};
-use crate::observe::{LivenessSeen, World};
+use crate::observe::{LivenessSeen, StoreView, World};
 use crate::reason::Reason;
 use crate::safety;
 use std::time::Duration;
@@ -45,7 +45,8 @@ pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Re
         && world.cloud.error.is_none()
         && instances().any(|(_, instance)| !world.cloud.unproved.contains_key(instance));
     let lookup_remaining = LOOKUP_TIMEOUT.saturating_sub(world.now.since(world.lineage_since));
-    suspects.retain(|member| member.node.is_none_or(|node| !seen.record.shutdowns.contains(&node)));
+    let backed_up = world.store.as_ref().and_then(|seen| backed_up(&seen.value, lineage)).unwrap_or_default();
+    suspects.retain(|member| member.node.is_none_or(|node| !seen.record.has_shut_down(node, backed_up)));
     if suspects.is_empty() {
         if awaits_ec2 && !lookup_remaining.is_zero() {
             return pending(lookup_remaining);
@@ -83,6 +84,12 @@ pub(crate) fn refutation(world: &World, lineage: &Lineage, lost: &[MemberId]) ->
         None if seen.is_writing && !open.is_empty() => Some(alive(lineage, "it keeps writing deltas".to_owned())),
         None => None,
     }
+}
+
+/// Returns the last revision in the backups that the epoch wrote while it served.
+pub(crate) fn backed_up(view: &StoreView, lineage: &Lineage) -> Option<Revision> {
+    let current = view.archives.iter().filter(|archive| archive.epoch == lineage.epoch && !archive.sealed);
+    current.filter(|archive| archive.lineage == lineage.lineage).map(|archive| archive.reaches).max()
 }
 
 /// Returns the members that the request in the lineage object declares lost.

@@ -32,7 +32,7 @@ pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &Archiv
     let after = verified().map(|archive| archive.revision).max().unwrap_or_default();
     let is_current = |found: &Comparison| found.snapshot == snapshot.id && found.last_delta.max(after) >= reaches;
     let Some(Comparison { conflict, last_delta, .. }) = world.epoch_end.comparison.filter(is_current) else {
-        return Err(Verdict::Act(Action::CompareDeltas { snapshot: snapshot.id, after }));
+        return Err(Verdict::Act(Action::CompareDeltas { snapshot: snapshot.id, after, listed: reaches }));
     };
     match conflict {
         None => Ok(true),

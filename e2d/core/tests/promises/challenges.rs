@@ -61,7 +61,7 @@ impl Challenger {
     }
 
     fn shut_down(&mut self, n: usize) {
-        self.record = liveness::with_shutdown(&member(n), &self.record).unwrap();
+        self.record = liveness::with_shutdown(&member(n), Revision(20), &self.record).unwrap();
     }
 
     fn see_delta(&mut self, revision: i64) {
@@ -206,6 +206,15 @@ fn a_recorded_shutdown_skips_the_wait_until_the_member_restarts() {
 }
 
 #[test]
+fn a_delta_after_the_recorded_shutdown_requires_a_challenge() {
+    let mut challenger = Challenger::new(&live());
+    (1..=3).for_each(|n| challenger.shut_down(n));
+    challenger.see_delta(21);
+    challenger.run(1);
+    assert_eq!((challenger.waits(), challenger.record.challenges.len()), (PENDING, 1));
+}
+
+#[test]
 fn the_same_machines_skip_the_wait_unless_their_instances_differ() {
     for (lineage, expected) in [(live(), None), (on_instances(), PENDING)] {
         let mut challenger = Challenger::new(&lineage);
@@ -225,6 +234,8 @@ fn ec2_overrules_both_silence_and_an_answer() {
     see_instances(&mut challenger.world, &InstanceState::Running);
     assert_eq!(challenger.waits(), ALIVE);
     challenger.world.see_instances(Err("throttled".to_owned()));
+    assert_eq!(challenger.waits(), ALIVE);
+    see_instances(&mut challenger.world, &InstanceState::unknown("a zone outage"));
     assert_eq!(challenger.waits(), ALIVE);
     challenger.answer();
     challenger.run(1);

@@ -381,7 +381,10 @@ fn acts() -> Vec<(Action, Vec<String>)> {
         (Action::LiftAlarm { members: vec![MemberId(0xabc), MemberId(7)] }, text(&[&MemberId(0xabc), &MemberId(7)])),
         (Action::Conserve, vec![]),
         (Action::ReadBack { archive }, text(&[&archive])),
-        (Action::CompareDeltas { snapshot: archive, after: Revision(71) }, text(&[&archive, &71])),
+        (
+            Action::CompareDeltas { snapshot: archive, after: Revision(71), listed: Revision(72) },
+            text(&[&archive, &71]),
+        ),
         (Action::Import, vec![]),
         (Action::Drill { archive }, text(&[&archive])),
         (stop(StopReason::Sealing(Epoch(2))), text(&[&"epoch 2"])),

@@ -33,7 +33,8 @@ fn pinned(world: &World) -> Option<(ArchiveId, i64)> {
 fn the_deltas_win_a_conflict_whatever_the_revisions() {
     for reaches in [83, 90] {
         let (mut world, last, backup) = survivor(Next::GoOn, reaches);
-        assert_eq!(plan::plan(&world).node, Some(Action::CompareDeltas { snapshot: last.id, after: Revision(80) }));
+        let compare = Action::CompareDeltas { snapshot: last.id, after: Revision(80), listed: Revision(reaches) };
+        assert_eq!(plan::plan(&world).node, Some(compare));
         world.compared(last.id, Some(Revision(81)), Revision(reaches));
         assert_eq!(pinned(&world), Some((backup.id, reaches)));
         world.compared(last.id, None, Revision(reaches));

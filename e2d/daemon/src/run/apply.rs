@@ -182,7 +182,7 @@ impl Executor {
             Action::Archive => self.snapshot(world).await,
             Action::Conserve => self.final_snapshot(world).await,
             Action::ReadBack { archive } => self.verify_stored(*archive, world).await,
-            Action::CompareDeltas { snapshot, after } => Box::pin(self.compare_deltas(*snapshot, *after)).await,
+            Action::CompareDeltas { snapshot, after, .. } => Box::pin(self.compare_deltas(*snapshot, *after)).await,
             Action::Import => self.import(world).await,
             Action::Prune => self.prune(world).await,
             Action::Drill { archive } => Box::pin(self.drill(*archive, world)).await,

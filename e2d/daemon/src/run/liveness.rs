@@ -5,6 +5,7 @@
 use super::code::Code;
 use super::context::Context;
 use super::event::Event;
+use super::observe::disk;
 use crate::store::trouble;
 use e2d_backup::segment::Stream;
 use e2d_backup::store::Store;
@@ -80,8 +81,10 @@ pub(super) async fn record_shutdown(context: &Context, world: &World) {
     if world.stored().is_none_or(|(stored, _)| stored.claim.nonce != place.claim) {
         return;
     }
+    let Some(revision) = disk::read_revision(context).await else { return };
     let stream = Stream { epoch: place.epoch, cluster: place.cluster };
-    let written = e2d_backup::liveness::update(&**store, stream, |stored| liveness::with_shutdown(world, stored));
+    let change = |stored: &LivenessRecord| liveness::with_shutdown(world, revision, stored);
+    let written = e2d_backup::liveness::update(&**store, stream, change);
     let error = match tokio::time::timeout(SHUTDOWN_TIMEOUT, written).await {
         Ok(Ok(_)) => return,
         Ok(Err(error)) => chain(&error),

@@ -111,7 +111,10 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
                 "to rehearse a restore, copy the backup store to another prefix, and start empty nodes with that \
                  --snapshot-url"
                     .to_owned(),
-                format!("if that cluster has since been permanently shut down: `e2d recover {lost} --yes`"),
+                format!(
+                    "if this backup store is already a copy, or that cluster has been permanently shut down: `e2d \
+                     recover {lost} --yes`"
+                ),
             ]
         }
         Reason::FencedWithWrites { newer, .. } => vec![
@@ -120,6 +123,10 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
                 .to_owned(),
             format!("to keep epoch {newer} instead: `e2d recover --quarantine --yes --no-wait` on each of these nodes"),
         ],
+        // With `--lineage`, there is no lineage object that could hold a restore request.
+        Reason::BackupsConflict { snapshot, .. } if world.stored().is_none() => {
+            vec![format!("to keep the backups up to the gap, move snapshot {snapshot} out of the backup store")]
+        }
         Reason::BackupsConflict { snapshot, left, .. } => {
             let backups = left.map(|revision| {
                 format!("to keep the backups up to the gap: `e2d restore --revision {revision} --cluster --yes`")

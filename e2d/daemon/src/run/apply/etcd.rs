@@ -80,7 +80,8 @@ impl Executor {
         }
         // The disk may be lost before the final snapshot is taken.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
-            let is_flushed = self.upload_final_delta(world).await && changes::rest(world).is_some();
+            let can_flush = changes::rest(world).is_some() || !world.policy.records_changes;
+            let is_flushed = self.upload_final_delta(world).await && can_flush;
             if is_flushed && world.stopping {
                 liveness::record_shutdown(&self.context, world).await;
             }

@@ -47,11 +47,11 @@ impl Reconciler {
                 self.world.sponsor(*member, *node);
             }
             (Action::Stop { why: StopReason::Hung }, _) => self.world.hung(),
-            (Action::CompareDeltas { snapshot, .. }, Outcome::Compared(found)) => {
+            (Action::CompareDeltas { snapshot, listed, .. }, Outcome::Compared(found)) => {
                 if let Some(revision) = found.conflict {
                     tracing::info!(%revision, "the surviving disk contradicts the deltas; its later writes never committed");
                 }
-                self.world.compared(*snapshot, found.conflict, found.last_delta);
+                self.world.compared(*snapshot, found.conflict, found.last_delta.max(*listed));
             }
             (Action::Disarm, _) => self.on_disarmed(),
             (Action::Compact { to }, _) => self.world.compacted(*to),
