@@ -23,6 +23,7 @@
 //!
 //! The kit never touches the host's network and never skips a test: a missing prerequisite is an error.
 
+mod clock;
 mod log_gate;
 mod parts;
 mod process;
@@ -32,6 +33,7 @@ mod s3;
 mod scratch;
 mod wait;
 
+pub use clock::Clock;
 pub use e2d_netns::{Door, Namespace, Network};
 pub use log_gate::{Complaint, LogGate};
 pub use parts::{EtcdVersion, Parts};
