@@ -32,6 +32,10 @@ pub(super) enum Code {
     NoVerifiedSnapshot,
     /// The backups do not cover the requested time or revision.
     RestorePointUnavailable,
+    /// A clock step in the backups hides which revision the requested time means.
+    RestoreTimeAmbiguous,
+    /// `e2d restore --into` names the node's own data directory, where e2d could not run on the copy.
+    RestoreIntoDataDir,
     /// The export file exists, or the restore directory is not empty.
     DestinationExists,
     /// Downloading or writing an exported snapshot failed.

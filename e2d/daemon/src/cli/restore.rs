@@ -4,9 +4,11 @@
 
 mod auth;
 mod cluster;
+mod history;
 mod into;
 mod preview;
 mod source;
+mod time;
 
 use super::exit::Failure;
 use super::output::Format;
@@ -19,11 +21,13 @@ use std::time::Duration;
 
 /// Arguments of `restore`.
 #[derive(Debug, Clone, Args)]
-#[command(after_help = "Previews the restore and the data it would lose. Nothing changes without --yes.\n\n\
-    Examples:\n  e2d restore --into /var/lib/etcd/data --dry-run\n  \
+#[command(after_help = "Previews the restore. Nothing changes without --yes.\n\n\
+    --into makes a separate copy. A node that has lost its data needs no command: start e2d with an empty data \
+    directory, and it rejoins or restores the latest backup.\n\n\
+    Examples:\n  e2d restore --into /tmp/restored --dry-run\n  \
     e2d restore 4f2a91 --into /tmp/restored --yes\n  \
-    e2d restore --at 2026-11-22T03:00:00Z --into /tmp/before --yes\n  \
-    e2d restore --at 2026-11-22T03:00:00Z --cluster --yes")]
+    e2d restore --at '1h30m ago' --into /tmp/before --yes\n  \
+    e2d restore --at '5 minutes ago' --cluster --yes")]
 pub struct RestoreArgs {
     #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
@@ -34,8 +38,8 @@ pub struct RestoreArgs {
     /// Restore to this etcd revision, using a snapshot and deltas
     #[arg(long, value_name = "NUMBER", group = "source", value_parser = revision)]
     pub revision: Option<Revision>,
-    /// Restore to this point in time (RFC 3339, such as 2026-11-22T03:00:00Z)
-    #[arg(long, value_name = "TIME", group = "source")]
+    /// Restore to this point in time, such as '5 minutes ago' or 2026-11-22T03:00:00Z (RFC 3339)
+    #[arg(long, value_name = "TIME", group = "source", value_parser = point_in_time)]
     pub at: Option<Timestamp>,
     #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
@@ -64,7 +68,7 @@ pub struct RestoreArgs {
 #[derive(Debug, Clone, Args)]
 #[group(required = true, multiple = false)]
 pub struct RestoreTarget {
-    /// Restore into this new or empty directory, without affecting the cluster
+    /// Restore a copy into this new or empty directory, without affecting the cluster
     #[arg(long, value_name = "DIR")]
     pub into: Option<Utf8PathBuf>,
     /// Roll back the whole cluster, after saving its current state as a snapshot
@@ -91,4 +95,8 @@ fn revision(text: &str) -> Result<Revision, String> {
         Ok(number) if number > 0 => Ok(Revision(number)),
         _ => Err("expected a positive integer".into()),
     }
+}
+
+fn point_in_time(text: &str) -> Result<Timestamp, String> {
+    time::parse(text, Timestamp::now())
 }

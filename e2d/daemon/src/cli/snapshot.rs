@@ -83,6 +83,11 @@ struct Unusable {
 }
 
 impl StoreArgs {
+    /// Returns whether the command line names the backup store.
+    pub(super) fn has_url_flag(&self) -> bool {
+        self.snapshot_url.is_some()
+    }
+
     /// Resolves the node's configuration. If no backup store is specified, uses that of the running daemon.
     pub(super) async fn site(&self) -> Result<Site, Failure> {
         let environment: Vec<_> = std::env::vars_os().collect();

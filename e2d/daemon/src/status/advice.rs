@@ -84,6 +84,10 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
         Reason::OtherLineageStored { .. } => {
             one("check which cluster owns this backup store; each cluster needs its own directory or S3 prefix")
         }
+        Reason::OtherClusterKnown { .. } => {
+            one("if `e2d restore --into` made this data: stop e2d, move the data directory away, and start e2d, which \
+             rejoins or restores the latest backup; for an earlier point, then run `e2d restore --cluster`")
+        }
         Reason::VowsConflict => one("start one more empty node, or restart one of these with a new data directory"),
         Reason::EtcdLocked => one(&format!("{NEEDS_CREDENTIALS}; or run `etcdctl --user root auth disable`")),
         Reason::SnapshotAuth(_, AuthVeto::NoCredentials) => one(NEEDS_CREDENTIALS),

@@ -44,7 +44,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
     if needs_override && reply.ordered {
         auth::allow(catalog, &source.listed.archive).await?;
     }
-    let mut preview = Preview::new(catalog, &source, Some(&running));
+    let mut preview = Preview::new(args, catalog, &source, Some(&running));
     preview.before = vec![format!("lineage {}, epoch {}, {}", lineage.lineage, lineage.epoch, lineage.state)];
     preview.before.extend(lineage.members.iter().map(|member| describe(member, &running)));
     preview.after = vec![reply.what.clone()];

@@ -2,6 +2,8 @@
 //!
 //! As in a node's own restore, the revision is bumped, older history is compacted (S9) and the cluster ID is new (S16).
 //! The directory must be empty. A failed or interrupted restore removes its files.
+//!
+//! The new cluster ID does not match the lineage object, so e2d can run on the copy only with another backup store.
 
 use super::preview::Preview;
 use super::source::Source;
@@ -27,6 +29,8 @@ use std::sync::atomic::AtomicU64;
 enum IntoError {
     #[error("{directory} is not empty: it contains {first}")]
     NotEmpty { directory: Utf8PathBuf, first: String },
+    #[error("{directory} is this node's data directory, and a copy would not belong to the cluster in {store}")]
+    DataDir { directory: Utf8PathBuf, store: String },
     #[error("cannot read directory {directory}")]
     Read { directory: Utf8PathBuf, source: io::Error },
     #[error("cannot create directory {directory}")]
@@ -41,6 +45,9 @@ enum IntoError {
     NotConfirmed,
 }
 
+const DATA_DIR_HINT: &str = "if this node has lost its data, start e2d with an empty data directory: it rejoins, or \
+    restores the latest backup; to roll back a running cluster, use --cluster; for a copy, choose another directory";
+
 pub(super) async fn restore(
     args: &RestoreArgs,
     site: &Site,
@@ -52,7 +59,14 @@ pub(super) async fn restore(
         Failure::with_hint(Exit::BadConfiguration, error, "use an absolute path in --into")
             .reason(CoreCode::RestoreFailed)
     })?;
-    let before = check_empty(&directory)?;
+    let is_data_dir = is_same_directory(&directory, &site.data_dir);
+    let hint = if is_data_dir { DATA_DIR_HINT } else { "set --into to a new or empty directory" };
+    let before = check_empty(&directory, hint)?;
+    // With --snapshot-url on the command line, the node itself may be configured with another store.
+    if is_data_dir && !args.store.has_url_flag() && catalog.lineage()?.is_some() {
+        let error = IntoError::DataDir { directory, store: catalog.store.describe() };
+        return Err(Failure::advise(error, DATA_DIR_HINT).reason(Code::RestoreIntoDataDir));
+    }
     let source = args.source(catalog).await?;
     auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
     let found = catalog.programs(site).await;
@@ -64,12 +78,14 @@ pub(super) async fn restore(
 
     let bump = bump(catalog, source.listed)?;
     let raised = source.revision.0.saturating_add(i64::try_from(bump).unwrap_or(i64::MAX));
-    let mut preview = Preview::new(catalog, &source, running.as_ref());
+    let mut preview = Preview::new(args, catalog, &source, running.as_ref());
     preview.before =
         vec![format!("{directory} {}", if before == Before::Absent { "does not exist" } else { "is empty" })];
     preview.after = vec![
         format!("{directory} contains a new single-member cluster at revision {raised}, with history compacted"),
         format!("start it with `etcd --data-dir {directory}`"),
+        "`e2d run` on this directory needs a new, empty backup store, because the copy is a separate cluster"
+            .to_owned(),
     ];
     if args.yes {
         make(catalog, &source, &programs, &directory, before, bump).await?;
@@ -89,8 +105,16 @@ enum Before {
     Empty,
 }
 
-fn check_empty(directory: &Utf8Path) -> Result<Before, Failure> {
-    let hint = "set --into to a new or empty directory";
+/// Compares two paths, which need not exist.
+fn is_same_directory(one: &Utf8Path, other: &Utf8Path) -> bool {
+    let resolve = |path: &Utf8Path| {
+        let path = camino::absolute_utf8(path).ok()?;
+        path.ancestors().find_map(|base| Some(base.canonicalize_utf8().ok()?.join(path.strip_prefix(base).ok()?)))
+    };
+    resolve(one).is_some_and(|one| Some(one) == resolve(other))
+}
+
+fn check_empty(directory: &Utf8Path, hint: &str) -> Result<Before, Failure> {
     let failed = |source| {
         Failure::advise(IntoError::Read { directory: directory.to_owned(), source }, hint)
             .reason(CoreCode::RestoreFailed)

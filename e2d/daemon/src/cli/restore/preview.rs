@@ -1,5 +1,6 @@
 //! The restore preview: the state before and after, and the data that would be lost.
 
+use super::RestoreArgs;
 use super::source::Source;
 use crate::admin::v1::StatusReply;
 use crate::cli::exit::Failure;
@@ -27,11 +28,19 @@ pub(super) struct Preview {
     pub(super) lost: Vec<String>,
     /// Whether the restore was applied.
     pub(super) done: bool,
+    /// Whether the restore only makes a copy, and so loses nothing.
+    #[serde(skip)]
+    is_copy: bool,
 }
 
 impl Preview {
     /// Describes `source` and the data that is newer than it.
-    pub(super) fn new(catalog: &Catalog, source: &Source<'_>, running: Option<&StatusReply>) -> Self {
+    pub(super) fn new(
+        args: &RestoreArgs,
+        catalog: &Catalog,
+        source: &Source<'_>,
+        running: Option<&StatusReply>,
+    ) -> Self {
         let listed = source.listed;
         let manifest = &listed.archive.manifest;
         let what = listed.verified.as_ref().map_or_else(
@@ -42,15 +51,18 @@ impl Preview {
             revision if revision > listed.revision() => format!("; plus deltas to revision {revision}"),
             _ => String::new(),
         };
+        let at = args.at.map(|at| format!("; the state at {at:.0}")).unwrap_or_default();
+        let is_copy = args.target.into.is_some();
         Self {
             archive: listed.archive.id,
             epoch: manifest.epoch,
             revision: source.revision,
-            holds: format!("{what}; taken {:.0} in epoch {}{changes}", manifest.created_at, manifest.epoch),
+            holds: format!("{what}; taken {:.0} in epoch {}{changes}{at}", manifest.created_at, manifest.epoch),
             before: Vec::new(),
             after: Vec::new(),
-            lost: lost(catalog, source, running),
+            lost: excluded(catalog, source, running, is_copy),
             done: false,
+            is_copy,
         }
     }
 
@@ -65,15 +77,19 @@ impl Preview {
             labeled("contents", &contents),
             labeled("before", &self.before),
             labeled("after", &self.after),
-            labeled("lost", &self.lost),
+            labeled(if self.is_copy { "omits" } else { "lost" }, &self.lost),
         ];
         Ok(lines.concat().join("\n") + "\n")
     }
 }
 
-fn lost(catalog: &Catalog, source: &Source<'_>, running: Option<&StatusReply>) -> Vec<String> {
+fn excluded(catalog: &Catalog, source: &Source<'_>, running: Option<&StatusReply>, is_copy: bool) -> Vec<String> {
     let manifest = &source.listed.archive.manifest;
-    let mut lost = vec![format!("all writes after revision {}", source.revision)];
+    let mut lost = vec![if is_copy {
+        format!("any writes after revision {}; the cluster and its backups are unchanged", source.revision)
+    } else {
+        format!("all writes after revision {}", source.revision)
+    }];
     let place = |listed: &Listed| (listed.archive.manifest.epoch, catalog.contents.reaches(listed));
     let same = catalog.contents.archives.iter().filter(|listed| listed.archive.manifest.lineage == manifest.lineage);
     if let Some(newest) =

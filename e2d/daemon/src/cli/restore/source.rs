@@ -1,14 +1,17 @@
 //! Selects the snapshot and the target revision of a restore.
 
 use super::RestoreArgs;
+use super::history::{self, Ambiguity, Backup, ClockStep};
 use crate::cli::code::Code;
 use crate::cli::exit::Failure;
+use crate::cli::output::note;
 use crate::cli::snapshot::{ArchiveRef, Catalog, short, store_failure};
 use e2d_backup::catalogue::{Contents, Listed};
-use e2d_backup::segment::{self, Chain, SegmentName};
+use e2d_backup::segment::{self, Chain, SegmentName, Stream};
 use e2d_backup::store::StoreError;
-use e2d_core::id::Revision;
+use e2d_core::id::{ArchiveId, Epoch, LineageId, Revision};
 use jiff::Timestamp;
+use std::collections::BTreeSet;
 
 /// A snapshot, and the revision to reach with its deltas.
 #[derive(Clone, Copy)]
@@ -25,6 +28,8 @@ enum SourceError {
     Instant { store: String, at: Timestamp },
     #[error("{at} is in the future; the current time is {now}")]
     Future { at: Timestamp, now: Timestamp },
+    #[error("cannot determine the revision at {at:.0}, because {step}")]
+    Clock { at: Timestamp, step: Box<ClockStep> },
     #[error("cannot reach revision {wanted}: the deltas of snapshot {archive} end at revision {reaches}")]
     Short { archive: String, wanted: Revision, reaches: Revision },
     #[error("cannot list the deltas")]
@@ -37,7 +42,8 @@ impl RestoreArgs {
         match (self.revision, self.at, &self.archive) {
             (Some(wanted), ..) => {
                 let listed = self.newest(from, |listed| listed.revision() <= wanted)?;
-                let Chain { reaches, .. } = deltas(from, listed, wanted, |_| true).await?;
+                let names = deltas(from, listed.stream(), listed.revision()).await?;
+                let Chain { reaches, .. } = Chain::find(names, listed.revision(), wanted);
                 if reaches >= wanted {
                     return Ok(Source { listed, revision: wanted });
                 }
@@ -45,16 +51,7 @@ impl RestoreArgs {
                 let hint = format!("use `--revision {reaches}`, the closest earlier revision");
                 Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable))
             }
-            (_, Some(at), _) => {
-                let now = Timestamp::now();
-                if at > now {
-                    let (error, hint) = (SourceError::Future { at, now }, "check the date and UTC offset of --at");
-                    return Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable));
-                }
-                let listed = self.newest(from, |listed| listed.archive.manifest.created_at <= at)?;
-                let deltas = deltas(from, listed, Revision(i64::MAX), |name| name.instant() <= at).await?;
-                Ok(Source { listed, revision: deltas.reaches })
-            }
+            (_, Some(at), _) => self.source_at(from, at).await,
             (_, _, Some(archive @ ArchiveRef::Prefix(_))) => {
                 let listed = from.find_good(archive)?;
                 Ok(Source { listed, revision: listed.revision() })
@@ -64,6 +61,42 @@ impl RestoreArgs {
                 Ok(Source { listed, revision: from.contents.reaches(listed) })
             }
         }
+    }
+
+    /// Finds the last backup written up to `at`, and the latest snapshot that leads to it.
+    async fn source_at<'a>(&self, from: &'a Catalog, at: Timestamp) -> Result<Source<'a>, Failure> {
+        let now = Timestamp::now();
+        if at > now {
+            let (error, hint) = (SourceError::Future { at, now }, "check the date and UTC offset of --at");
+            return Err(Failure::advise(error, hint).reason(Code::RestorePointUnavailable));
+        }
+        let is_early = |listed: &Listed| listed.archive.manifest.created_at <= at;
+        let lineages: BTreeSet<_> =
+            from.contents.archives.iter().map(|listed| listed.archive.manifest.lineage).collect();
+        let lineage = match (from.lineage()?, lineages.first()) {
+            (Some(lineage), _) => lineage.lineage,
+            (None, Some(only)) if lineages.len() == 1 => *only,
+            (None, _) => self.newest(from, is_early)?.archive.manifest.lineage,
+        };
+        let (backups, names) = backups(from, lineage, at).await?;
+        let written = history::until(&backups, at, now).map_err(|ambiguity| clock_failure(at, &ambiguity))?;
+        let ids = |backups: &[Backup]| -> BTreeSet<ArchiveId> {
+            backups.iter().filter_map(|backup| Some(backup.snapshot?.0)).collect()
+        };
+        let (usable, early) = (ids(&backups), ids(written));
+        // Unusable snapshots are passed on only so that they are reported as skipped.
+        let listed = self.newest(from, |listed| {
+            early.contains(&listed.archive.id) || (!usable.contains(&listed.archive.id) && is_early(listed))
+        })?;
+        let stream = listed.stream();
+        let wanted =
+            written.iter().rfind(|backup| backup.epoch == stream.epoch).map_or(listed.revision(), |last| last.revision);
+        let names = names.into_iter().filter(|name| name.stream == stream && name.last <= wanted).collect();
+        let revision = Chain::find(names, listed.revision(), wanted).reaches;
+        if revision < wanted {
+            note(&format!("that time is revision {wanted}, but the deltas after revision {revision} are missing"));
+        }
+        Ok(Source { listed, revision })
     }
 
     /// Returns the latest verified snapshot that satisfies `fits`.
@@ -83,15 +116,58 @@ impl RestoreArgs {
     }
 }
 
-/// Returns the contiguous deltas after a snapshot that satisfy `counts`, up to `wanted`.
-async fn deltas(
+/// Lists a lineage's restorable snapshots and the deltas that matter for `at`, in the order in which they were written.
+async fn backups(
     catalog: &Catalog,
-    listed: &Listed,
-    wanted: Revision,
-    counts: impl Fn(&SegmentName) -> bool,
-) -> Result<Chain, Failure> {
-    let names = segment::usable(&*catalog.store, &catalog.keys, listed.stream(), listed.revision()).await;
+    lineage: LineageId,
+    at: Timestamp,
+) -> Result<(Vec<Backup>, Vec<SegmentName>), Failure> {
+    let referenced: Option<Vec<ArchiveId>> = catalog.lineage()?.map(|lineage| lineage.named().collect());
+    let is_restorable = |listed: &&Listed| {
+        let manifest = &listed.archive.manifest;
+        let is_outdated = manifest.sealed && referenced.as_ref().is_some_and(|ids| !ids.contains(&listed.archive.id));
+        listed.verified.is_some() && manifest.lineage == lineage && !is_outdated
+    };
+    let snapshots: Vec<&Listed> = catalog.contents.archives.iter().filter(is_restorable).collect();
+    let of_snapshot = |listed: &&Listed| {
+        let manifest = &listed.archive.manifest;
+        let snapshot = Some((listed.archive.id, manifest.raft_index));
+        Backup { epoch: manifest.epoch, revision: listed.revision(), snapshot, time: manifest.created_at }
+    };
+    let mut backups: Vec<Backup> = snapshots.iter().map(of_snapshot).collect();
+    history::sort(&mut backups);
+    // A day has up to 86,400 deltas. Start one snapshot early, to see a clock step shortly before the last one.
+    let early = backups.iter().take_while(|backup| backup.time <= at).count();
+    let (epoch, revision) = backups.get(early.saturating_sub(2)).map_or((Epoch(0), Revision(0)), Backup::position);
+    let streams: BTreeSet<Stream> = snapshots.iter().map(|listed| listed.stream()).collect();
+    let mut names = Vec::new();
+    for stream in streams.into_iter().filter(|stream| stream.epoch >= epoch) {
+        names.extend(deltas(catalog, stream, if stream.epoch == epoch { revision } else { Revision(0) }).await?);
+    }
+    let of_delta = |name: &SegmentName| Backup {
+        epoch: name.stream.epoch,
+        revision: name.last,
+        snapshot: None,
+        time: name.instant(),
+    };
+    backups.extend(names.iter().map(of_delta));
+    history::sort(&mut backups);
+    Ok((backups, names))
+}
+
+fn clock_failure(at: Timestamp, Ambiguity { step, range: (oldest, newest), likely }: &Ambiguity) -> Failure {
+    let likely: Vec<String> = likely.iter().map(ToString::to_string).collect();
+    let likely = if likely.is_empty() { String::new() } else { format!(", probably {}", likely.join(" or ")) };
+    let hint = format!(
+        "the cluster was at a revision from {oldest} to {newest}{likely}; inspect one with `e2d restore --revision N \
+         --into DIR --yes`, and use --revision instead of --at"
+    );
+    Failure::advise(SourceError::Clock { at, step: Box::new(*step) }, hint).reason(Code::RestoreTimeAmbiguous)
+}
+
+/// Lists the deltas of a stream that extend past a revision.
+async fn deltas(catalog: &Catalog, stream: Stream, after: Revision) -> Result<Vec<SegmentName>, Failure> {
+    let names = segment::usable(&*catalog.store, &catalog.keys, stream, after).await;
     let hint = "retry, or pass a snapshot ID to restore without deltas";
-    let names = names.map_err(|error| store_failure(error, SourceError::List, hint))?;
-    Ok(Chain::find(names.into_keys().filter(counts).collect(), listed.revision(), wanted))
+    Ok(names.map_err(|error| store_failure(error, SourceError::List, hint))?.into_keys().collect())
 }

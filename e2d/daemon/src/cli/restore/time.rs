@@ -1,0 +1,67 @@
+//! Parses the value of `--at`.
+
+use jiff::tz::TimeZone;
+use jiff::{Span, Timestamp, civil};
+
+const EXPECTED: &str = "expected a time such as '5 minutes ago', '1h30m ago' or 2026-11-22T03:00:00Z";
+
+/// Parses an RFC 3339 time, `now`, or a span before `now`. A day is 24 hours.
+pub(super) fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
+    let text = text.trim();
+    if text.eq_ignore_ascii_case("now") {
+        return Ok(now);
+    }
+    if let Ok(time) = text.parse::<Timestamp>() {
+        return Ok(time);
+    }
+    if let Ok(time) = text.parse::<civil::DateTime>() {
+        return Err(format!("the time has no UTC offset; for UTC, write {time}Z"));
+    }
+    let span: Span = text.to_lowercase().parse().map_err(|_| EXPECTED)?;
+    if span.is_positive() {
+        return Err(format!("a relative time must be in the past, such as '{span:#} ago'"));
+    }
+    let time = now.to_zoned(TimeZone::UTC).checked_add(span).map_err(|_| EXPECTED)?;
+    Ok(time.timestamp())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parsed(text: &str) -> Result<String, String> {
+        parse(text, "2026-11-22T12:00:00Z".parse().unwrap()).map(|time| time.to_string())
+    }
+
+    #[test]
+    fn times_are_absolute_or_relative() {
+        for (text, expected) in [
+            ("2026-11-22T03:00:00Z", "2026-11-22T03:00:00Z"),
+            ("2026-11-22 04:00:00+01:00", "2026-11-22T03:00:00Z"),
+            ("now", "2026-11-22T12:00:00Z"),
+            ("5 minutes ago", "2026-11-22T11:55:00Z"),
+            (" 1 Hour ago ", "2026-11-22T11:00:00Z"),
+            ("1h30m ago", "2026-11-22T10:30:00Z"),
+            ("2 days, 3 hours ago", "2026-11-20T09:00:00Z"),
+            ("1 month ago", "2026-10-22T12:00:00Z"),
+            ("-90s", "2026-11-22T11:58:30Z"),
+        ] {
+            assert_eq!(parsed(text).as_deref(), Ok(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn each_error_shows_a_value_that_works() {
+        for (text, example) in [
+            ("yesterday", "5 minutes ago"),
+            ("", "2026-11-22T03:00:00Z"),
+            ("19998 years ago", "1h30m ago"),
+            ("5 minutes", "5m ago"),
+            ("2026-11-22 03:00", "2026-11-22T03:00:00Z"),
+            ("2026-11-22", "2026-11-22T00:00:00Z"),
+        ] {
+            let error = parsed(text).unwrap_err();
+            assert!(error.contains(example) && parsed(example).is_ok(), "{text}: {error}");
+        }
+    }
+}
