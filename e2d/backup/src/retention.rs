@@ -4,6 +4,7 @@
 //! cluster ID. The manifest is deleted last, so a snapshot left by an interrupted prune is listed as corrupt and
 //! deleted on the next run.
 
+mod clock;
 mod pruner;
 mod scan;
 

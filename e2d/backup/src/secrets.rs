@@ -67,7 +67,11 @@ pub async fn keep(
     nonce: Nonce,
     now: Timestamp,
 ) -> Result<Key, SecretsError> {
-    let name = format!("{FOLDER}{:012}-{nonce}", now.as_second().max(0));
+    // The newest copy is found by name, so this one must sort last even if the clock was set back.
+    let mut second = now.as_second().max(0);
+    let second_of = |key: &Key| key.as_str().strip_prefix(FOLDER)?.get(..12)?.parse::<i64>().ok();
+    each(store, FOLDER, None, |entry| second = second.max(second_of(&entry.key).map_or(0, |last| last + 1))).await?;
+    let name = format!("{FOLDER}{second:012}-{nonce}");
     let data_key = keys.make(store, place(&name)).await?.ok_or(SecretsError::InClear)?;
     let object = Key::known(format!("{name}{OBJECT}"));
     let sealed = seal(&data_key, &object, secrets)
@@ -164,8 +168,9 @@ mod tests {
         let (store, now) = (MemoryStore::new(), Timestamp::UNIX_EPOCH);
         assert!(newest(&store, &keys(1)).await.unwrap().is_none());
         let later = now + jiff::SignedDuration::from_secs(1);
-        let object = keep(&store, &keys(1), &secrets("new"), Nonce(1), later).await.unwrap();
-        keep(&store, &keys(1), &secrets("old"), Nonce(2), now).await.unwrap();
+        keep(&store, &keys(1), &secrets("old"), Nonce(2), later).await.unwrap();
+        // The clock was set back in between.
+        let object = keep(&store, &keys(1), &secrets("new"), Nonce(1), now).await.unwrap();
         let found = async |byte| newest(&store, &keys(byte)).await.map(|found| found.unwrap());
         let alone = Kept { secrets: secrets("new"), passed_over: vec![] };
         assert_eq!(found(1).await.unwrap(), alone);

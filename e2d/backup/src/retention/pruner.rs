@@ -1,5 +1,6 @@
 //! Periodic pruning that does not repeat the reads of earlier runs.
 
+use super::clock::SteadyClock;
 use super::{Cursors, Superfluous, delete, find_from};
 use crate::catalogue::{Contents, MAX_ARCHIVES, Reader};
 use crate::keys::Keys;
@@ -8,6 +9,7 @@ use e2d_core::lineage::Lineage;
 use e2d_core::retention::Rules;
 use jiff::Timestamp;
 use std::sync::Arc;
+use std::time::Duration;
 
 /// State kept between prune runs. Use it with one store and one set of keys.
 ///
@@ -17,12 +19,28 @@ use std::sync::Arc;
 pub struct Pruner {
     reader: Option<Reader>,
     cursors: Cursors,
+    clock: SteadyClock,
 }
 
 impl Pruner {
     /// Reads the snapshots in the catalogue, without following their deltas.
     pub async fn snapshots(&mut self, store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
         self.reader.get_or_insert_with(|| Reader::new(store.clone(), keys.clone(), MAX_ARCHIVES)).snapshots().await
+    }
+
+    /// Returns the time to pass to [`Self::prune`]: `now`, or an earlier one for a day after the clock may have jumped
+    /// ahead. `interval` is the snapshot interval.
+    pub fn retention_time(
+        &mut self,
+        contents: &Contents,
+        lineage: &Lineage,
+        now: Timestamp,
+        interval: Duration,
+    ) -> Timestamp {
+        let manifests = contents.archives.iter().map(|listed| &listed.archive.manifest);
+        let times =
+            manifests.filter(|manifest| manifest.lineage == lineage.lineage).map(|manifest| manifest.created_at);
+        self.clock.discount(times.collect(), now, interval)
     }
 
     /// Deletes the backups that no rule keeps, and returns them. Read `lineage` after `contents`.

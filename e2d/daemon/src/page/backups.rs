@@ -74,6 +74,6 @@ fn range(store: &Store, now: Timestamp) -> Option<[Point; 2]> {
     let complete_at = store.lag_seconds.map_or(0, |lag| now.as_second() - lag.ceil() as i64);
     Some([
         point(listed.earliest_seconds, listed.earliest_revision)?,
-        point(listed.latest_seconds.max(complete_at), store.reaches_revision)?,
+        point(listed.latest_seconds.max(complete_at).min(now.as_second()), store.reaches_revision)?,
     ])
 }

@@ -10,17 +10,34 @@ use e2d_core::observe::ArchiveSeen;
 use jiff::Timestamp;
 use std::time::Duration;
 
+/// The difference between two nodes' clocks that is taken as normal.
+const CLOCK_SKEW: Duration = Duration::from_mins(1);
+
 /// The absolute time between two timestamps, so that a clock set back does not postpone periodic work indefinitely.
-pub(crate) fn apart(one: Timestamp, other: Timestamp) -> Duration {
+fn apart(one: Timestamp, other: Timestamp) -> Duration {
     one.duration_since(other).unsigned_abs()
 }
 
-/// Finds the latest restore drill of a lineage.
+/// Returns a drill's age for scheduling. A drill dated in the future has an unknown age, so the next one is due.
+pub(crate) fn drill_age(now: Timestamp, ended_at: Timestamp) -> Duration {
+    if is_in_future(ended_at, now) { Duration::MAX } else { apart(now, ended_at) }
+}
+
+fn is_in_future(time: Timestamp, now: Timestamp) -> bool {
+    time > now && apart(time, now) > CLOCK_SKEW
+}
+
+/// Finds the latest restore drill of a lineage. One that is dated in the future counts only if it restored newer data.
 pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Timestamp) -> Option<Drilled> {
     let ours = contents.archives.iter().filter(|listed| owner == Some(listed.archive.manifest.lineage));
-    let drilled = ours.filter_map(|listed| Some((&listed.archive, listed.drill.as_ref()?)));
-    let (archive, drill) = drilled.min_by_key(|(_, drill)| apart(now, drill.ended_at))?;
-    Some(Drilled { archive: archive.id, epoch: archive.manifest.epoch, drill: drill.clone() })
+    let drilled = ours.filter_map(|listed| {
+        let (archive, drill) = (&listed.archive, listed.drill.clone()?);
+        Some(Drilled { archive: archive.id, epoch: archive.manifest.epoch, drill })
+    });
+    let (future, past): (Vec<_>, Vec<_>) = drilled.partition(|drilled| is_in_future(drilled.drill.ended_at, now));
+    let latest = past.into_iter().max_by_key(|drilled| drilled.drill.ended_at);
+    // Of equal elements, `max_by_key` returns the last.
+    future.into_iter().chain(latest).max_by_key(|drilled| (drilled.epoch, drilled.drill.revision))
 }
 
 /// Finds the time span of a lineage's verified snapshots and their deltas.
@@ -74,5 +91,37 @@ pub(super) fn summary(archives: &[ArchiveSeen], owner: Option<&Lineage>) -> v1::
             .max()
             .map_or(0, |(_, reaches)| reaches.0),
         ..v1::Store::default()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use e2d_backup::archive::{Drill, Manifest};
+    use e2d_core::id::{NodeId, Revision};
+
+    fn hour(hours: i64) -> Timestamp {
+        Timestamp::from_second(hours * 3600).unwrap()
+    }
+
+    /// Returns the hour of the last of some drills, each given as its revision and hour.
+    fn last(drills: &[(i64, i64)], now: i64) -> i64 {
+        let archive = Manifest::decode(include_bytes!("../../../backup/tests/data/golden/manifest-v1.json")).unwrap();
+        let listed = |&(revision, at): &(i64, i64)| {
+            let result = DrillResult::Equal(Took::default());
+            let drill = Some(Drill { ended_at: hour(at), by: NodeId(1), revision: Revision(revision), result });
+            Listed { archive: archive.clone(), verified: None, drill, unread: None }
+        };
+        let contents = Contents { archives: drills.iter().map(listed).collect(), ..Contents::default() };
+        last_drill(&contents, Some(archive.manifest.lineage), hour(now)).unwrap().drill.ended_at.as_second() / 3600
+    }
+
+    /// S15
+    #[test]
+    fn a_drill_dated_in_the_future_neither_postpones_nor_hides_the_next() {
+        assert_eq!(last(&[(1, 5), (2, 30)], 20), 30);
+        assert_eq!(drill_age(hour(20), hour(30)), Duration::MAX);
+        assert_eq!(last(&[(1, 5), (2, 30), (2, 20)], 29), 20);
+        assert_eq!(drill_age(hour(29), hour(20)), Duration::from_hours(9));
     }
 }

@@ -27,8 +27,8 @@ impl Executor {
         if (lineage.lineage, lineage.claim.nonce) != (place.lineage, place.claim) {
             return Err("a new epoch has started".into());
         }
-        let (now, rules) = (jiff::Timestamp::now(), &self.context.config.site.keep);
-        let found = pruner.prune(store, &contents, &lineage, now, rules).await?;
+        let now = pruner.retention_time(&contents, &lineage, jiff::Timestamp::now(), world.policy.archive_interval);
+        let found = pruner.prune(store, &contents, &lineage, now, &self.context.config.site.keep).await?;
         if !found.is_empty() {
             let (archives, segments) = (found.archives.len() + found.remains.len(), found.segments.len());
             tracing::info!(archives, segments, "pruned expired backups");

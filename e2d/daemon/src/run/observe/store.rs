@@ -10,7 +10,7 @@ use crate::run::code::Code;
 use crate::run::context::Context;
 use crate::run::convert::{closed, damaged};
 use crate::run::event::{Event, OwnerKey, StorePoll};
-use crate::status::backups::{apart, last_drill, restorable};
+use crate::status::backups::{drill_age, last_drill, restorable};
 use crate::store::{archives, trouble};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::store::StoreError;
@@ -161,7 +161,7 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
     let drilled = last_drill(contents, lineage_id, Timestamp::now());
     let drill = drilled.as_ref().map(|Drilled { epoch, drill, .. }| DrillSeen {
         epoch: *epoch,
-        ago: apart(Timestamp::now(), drill.ended_at),
+        ago: drill_age(Timestamp::now(), drill.ended_at),
         passed: drill.fault().is_none(),
     });
     let view = StoreView {
