@@ -94,7 +94,7 @@ pub enum State {
     Left {
         /// Why.
         why: String,
-        /// It ends soon, or has ended: somebody else has to issue it anew.
+        /// Whether it expires soon, has expired or is not yet valid, so that its issuer must reissue it.
         is_due: bool,
     },
     /// It should have been issued anew and was not. The former pair is in place.
@@ -123,7 +123,14 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> State {
         Err(why) => return State::Left { why, is_due: true },
     };
     let last_call = LAST_CALL.min(certificate.validity.life() / 10);
-    let left = |why| State::Left { why, is_due: now + last_call >= certificate.validity.not_after };
+    let not_before = certificate.validity.not_before;
+    let left = |why| {
+        if now < not_before {
+            State::Left { why: format!("not valid before {not_before}; {why}"), is_due: true }
+        } else {
+            State::Left { why, is_due: now + last_call >= certificate.validity.not_after }
+        }
+    };
     if certificate.version != 3 {
         // Whose it is cannot be told, since no verifier takes it.
         return left(format!("X.509 version {} cannot be renewed; issue a new certificate", certificate.version));

@@ -5,6 +5,7 @@
 
 mod advice;
 pub(crate) mod backups;
+pub(crate) mod certificates;
 pub(crate) mod code;
 mod convert;
 pub(crate) mod disk;

@@ -139,7 +139,7 @@ pub(super) fn verdict(report: &CertificateReport, now: Timestamp) -> String {
         Verdict::Trusted(by) => format!("trusted by {}, {left} days left", base_name(by.as_str())),
         Verdict::AuthorityAbsent => format!("issuing CA not found, {left} days left"),
         Verdict::Expired => format!("EXPIRED {} days ago", -left),
-        Verdict::NotYetValid => "NOT YET VALID".into(),
+        Verdict::NotYetValid => format!("NOT YET VALID until {}", report.certificate.validity.not_before),
         Verdict::AuthorityNotValid(by) => {
             format!("INVALID: the CA in {} is expired or not yet valid", base_name(by.as_str()))
         }

@@ -144,3 +144,23 @@ fn leaves_follow_their_authority_to_its_successor() {
     bench.openssl(&format!("verify -attime {} -CAfile next.crt server.crt", now().as_second()));
     assert_eq!(renewed(&renew_all(&bench, now())), Vec::<&str>::new());
 }
+
+/// Certificates that were renewed while the clock was ahead.
+#[test]
+fn certificates_that_are_not_yet_valid_are_reissued() {
+    let bench = Bench::new();
+    let authority = bench.authority(KeyType::EcdsaP256);
+    bench.issue(&authority, &leaves(), now() + days(300));
+    let without_ca = renew::run(&[bench.path("server.crt")], &[], now());
+    assert!(
+        matches!(&without_ca[0].1, State::Left { why, is_due: true } if why.starts_with("not valid before")),
+        "{without_ca:?}"
+    );
+    assert_eq!(renewed(&renew_all(&bench, now())), ["client.crt", "peer.crt", "server.crt"]);
+    bench.openssl(&format!("verify -attime {} -CAfile ca.crt server.crt peer.crt client.crt", now().as_second()));
+
+    // `control-plane boot` and `e2d pki gencerts` issue from a specification instead.
+    bench.issue(&authority, &leaves(), now() + days(300));
+    bench.issue(&authority, &leaves(), now());
+    bench.openssl(&format!("verify -attime {} -CAfile ca.crt server.crt peer.crt client.crt", now().as_second()));
+}

@@ -40,7 +40,7 @@ pub enum PkiVerb {
     Gencerts(GencertsArgs),
     /// Issue a custom client or server certificate
     Issue(IssueArgs),
-    /// Renew certificates that are in the last third of their lifetime
+    /// Renew certificates that are in the last third of their lifetime, expired or not yet valid
     Renew(RenewArgs),
     /// Run one step of a CA rotation
     Rotate(RotateArgs),

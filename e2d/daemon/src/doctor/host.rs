@@ -4,9 +4,11 @@ use super::Checks;
 use crate::config::Config;
 use crate::config::address::SeedHost;
 use crate::run::keys::{Certificates, keyring};
+use crate::status::certificates;
 use camino::Utf8Path;
 use e2d_etcd::programs::Installed;
 use e2d_support::error::chain;
+use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
@@ -39,19 +41,27 @@ pub(super) fn keys(checks: &mut Checks, config: &Config) {
         return;
     };
     let is_new = !config.site.data_dir.join("member").exists();
-    let loaded = Certificates::load(keys, network.client().ip(), network.peer().ip(), is_new).map(|loaded| {
-        let expiry = loaded.expiries().into_iter().min_by_key(|certificate| certificate.not_after_seconds);
-        format!("valid until {}", expiry.map(|certificate| certificate.not_after).unwrap_or_default())
-    });
-    checks.result(
-        "certificates",
-        loaded,
-        "check the certificates with `e2d pki verify`, and reissue them with `e2d pki gencerts`",
-    );
+    match Certificates::load(keys, network.client().ip(), network.peer().ip(), is_new) {
+        Ok(loaded) => certificates(checks, &loaded),
+        Err(error) => {
+            let fix = error.date_hint(keys);
+            let other = "check the certificates with `e2d pki verify`, and reissue them with `e2d pki gencerts`";
+            checks.fail("certificates", chain(&error), fix.as_deref().unwrap_or(other));
+        }
+    }
     match keyring(Some(keys)) {
         Ok(_) => checks.ok("gossip key", "loaded"),
         Err(error) => checks.fail("gossip key", chain(&*error), "check --ca-key or --gossip-key-file"),
     }
+}
+
+fn certificates(checks: &mut Checks, loaded: &Certificates) {
+    let expiries = loaded.expiries();
+    if let Some(problem) = certificates::problems(&expiries, Timestamp::now()).first() {
+        return checks.warn("certificates", &problem.message, &problem.next);
+    }
+    let expiry = expiries.into_iter().min_by_key(|certificate| certificate.not_after_seconds);
+    checks.ok("certificates", format!("valid until {}", expiry.map(|first| first.not_after).unwrap_or_default()));
 }
 
 pub(super) fn fsync(checks: &mut Checks, data_dir: &Utf8Path) {

@@ -4,7 +4,7 @@ use super::keys::{self, Certificates};
 use super::name;
 use crate::cli::exit::{Exit, Failure};
 use crate::config::value::Size;
-use crate::config::{Config, Security, Site};
+use crate::config::{Config, Keys, Security, Site};
 use crate::degraded::Degraded;
 use crate::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::drill;
@@ -28,7 +28,7 @@ use std::collections::BTreeSet;
 use std::error::Error;
 use std::fs::File;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
@@ -104,14 +104,7 @@ impl Context {
         // An existing member keeps its peer URL, which may use a DNS name instead of this IP address.
         let is_new = !data_dir.join("member").exists();
         let (client_ip, peer_ip) = (config.network.client().ip(), config.network.peer().ip());
-        let certificates = keys.map(|keys| Certificates::load(keys, client_ip, peer_ip, is_new)).transpose();
-        let certificates = certificates.map_err(|error| {
-            key_failure(
-                Code::CertificateInvalid,
-                error.into(),
-                "check the files with `e2d pki inspect`; nothing was changed",
-            )
-        })?;
+        let certificates = keys.map(|keys| load_certificates(keys, client_ip, peer_ip, is_new)).transpose()?;
         let keyring = keys::keyring(keys).map_err(|error| {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
@@ -191,6 +184,16 @@ impl Context {
     }
 }
 
+/// Loads the certificates, after reissuing any that are not yet valid.
+fn load_certificates(keys: &Keys, client_ip: IpAddr, peer_ip: IpAddr, is_new: bool) -> Result<Certificates, Failure> {
+    keys::reissue_future_certificates(keys);
+    Certificates::load(keys, client_ip, peer_ip, is_new).map_err(|error| {
+        let hint = error.date_hint(keys);
+        let hint = hint.as_deref().unwrap_or("check the files with `e2d pki inspect`; nothing was changed");
+        key_failure(Code::CertificateInvalid, error.into(), hint)
+    })
+}
+
 /// Validates the etcd credentials, and creates the session for the local etcd.
 fn etcd_session(
     config: &Config,
@@ -225,7 +228,7 @@ fn key_failure(code: Code, error: Box<dyn Error + Send + Sync>, hint: &str) -> F
     let read = causes().filter_map(|cause| cause.downcast_ref::<io::Error>()).any(durable::may_pass);
     let early = causes().any(|cause| matches!(cause.downcast_ref(), Some(IdentityError::NotYetValid { .. })));
     if read || early {
-        let hint = "if this persists, check the disk and the system clock".to_owned();
+        let hint = if early { hint } else { "if this persists, check the disk" }.to_owned();
         return Failure::boxed(Exit::TryAgain, error, Some(hint)).reason(code);
     }
     permanent(code, error, hint)

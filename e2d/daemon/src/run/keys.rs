@@ -5,18 +5,19 @@
 
 mod renewal;
 
-pub(super) use renewal::watch_files;
+pub(super) use renewal::{reissue_future_certificates, watch_files};
 
 use crate::admin::v1::Certificate;
 use crate::config::{GossipKeys, KeyPair, Keys, keys};
 use crate::run::code::Code;
-use camino::Utf8PathBuf;
+use crate::status::certificates::renew_command;
+use camino::{Utf8Path, Utf8PathBuf};
 use e2d_etcd::client::TlsSettings;
 use e2d_gossip::{Keyring, MasterSecret};
 use e2d_pki::gossip::SecretError;
 use e2d_pki::inspect::{self, Content};
 use e2d_pki::tls::{self, Live};
-use e2d_pki::{GossipSecret, GossipSecrets, Identity, IdentityError, IdentityFiles, SecretSource, Usage};
+use e2d_pki::{GossipSecret, GossipSecrets, Identity, IdentityError, IdentityFiles, SecretSource, Usage, Validity};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use rustls::pki_types::ServerName;
@@ -53,6 +54,23 @@ pub(crate) enum CertificateError {
     /// The certificate fails verification. etcd would start with it, but peers and clients would reject it.
     #[error("invalid --{flag}: {path} fails verification against the CA in {authority}: {why}")]
     Refused { flag: &'static str, path: Utf8PathBuf, authority: Utf8PathBuf, why: String },
+}
+
+impl CertificateError {
+    /// Returns the fix if the certificate or its CA is expired or not yet valid.
+    pub(crate) fn date_hint(&self, keys: &Keys) -> Option<String> {
+        let Self::Unusable { source, .. } = self else { return None };
+        let (IdentityError::Expired { path, .. } | IdentityError::NotYetValid { path, .. }) = source else {
+            return None;
+        };
+        let fix = if *path == keys.ca_cert {
+            "replace the CA; see `e2d pki rotate --help`".to_owned()
+        } else {
+            let ca = keys.ca_key.as_ref().unwrap_or(&keys.ca_cert);
+            format!("run `{}` on a machine that has the CA key", renew_command([path.as_path(), ca]))
+        };
+        Some(format!("check the system clock; if it is right, {fix}"))
+    }
 }
 
 /// Why the gossip keys cannot be loaded.
@@ -135,9 +153,10 @@ impl Certificates {
             match load(&self.keys, flag, pair, host).map(|identity| live.replace(identity)) {
                 Ok(_) => tracing::info!(file = %pair.cert, "certificate reloaded"),
                 Err(error) => {
-                    let error = chain(&error);
+                    let (hint, error) = (error.date_hint(&self.keys), chain(&error));
                     tracing::error!(
                         error,
+                        hint,
                         reason = %Code::CertificateInvalid,
                         "failed to reload certificate; keeping the previous one"
                     );
@@ -161,36 +180,55 @@ impl Certificates {
         Ok(TlsSettings { name: ServerName::try_from(host.to_owned())?, config })
     }
 
-    /// Returns the expiry dates of the certificates in use, and of the CA file.
+    /// Returns the validity of the server and peer certificates, and of the CA file.
     pub(crate) fn expiries(&self) -> Vec<Certificate> {
         self.expiries.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
+    /// Returns whether the certificates in use have the dates of those in the files.
+    fn is_current(&self) -> bool {
+        let pairs = [(&self.server, &self.keys.server), (&self.peer, &self.keys.peer)];
+        pairs.iter().all(|(live, pair)| validities(&pair.cert).first() == Some(&live.current().certificate().validity))
+    }
+
     fn update_expiries(&self) {
-        let used = |kind: &str, live: &Live, path: &Utf8PathBuf| {
-            expiry(kind, path, live.current().certificate().validity.not_after)
+        let leaf = |kind: &str, live: &Live, path: &Utf8Path| {
+            let used = live.current().certificate().validity;
+            // etcd reads the file itself, so a certificate that e2d refused to load is still served.
+            let stored = validities(path).first().copied().unwrap_or(used);
+            let (not_before, not_after) =
+                (used.not_before.max(stored.not_before), used.not_after.min(stored.not_after));
+            expiry(kind, path, Validity { not_before, not_after })
         };
         let mut all =
-            vec![used("server", &self.server, &self.keys.server.cert), used("peer", &self.peer, &self.keys.peer.cert)];
-        let authority = inspect::inspect(std::slice::from_ref(&self.keys.ca_cert), Timestamp::now());
-        let ends = authority.files.iter().filter_map(|file| match &file.content {
-            // During a CA rotation, the latest expiry in the bundle applies.
-            Content::Certificates { certificates } => {
-                certificates.iter().map(|report| report.certificate.validity.not_after).max()
-            }
-            _ => None,
+            vec![leaf("server", &self.server, &self.keys.server.cert), leaf("peer", &self.peer, &self.keys.peer.cert)];
+        // During a CA rotation, any CA of the bundle will do.
+        let bundle = validities(&self.keys.ca_cert).into_iter().reduce(|one, other| Validity {
+            not_before: one.not_before.min(other.not_before),
+            not_after: one.not_after.max(other.not_after),
         });
-        all.extend(ends.max().map(|ends| expiry("authority", &self.keys.ca_cert, ends)));
+        all.extend(bundle.map(|validity| expiry("authority", &self.keys.ca_cert, validity)));
         *self.expiries.write().unwrap_or_else(PoisonError::into_inner) = all;
     }
 }
 
-fn expiry(kind: &str, path: &Utf8PathBuf, not_after: Timestamp) -> Certificate {
+/// Reads the validity of each certificate in a file. Returns nothing if the file is unreadable.
+fn validities(path: &Utf8Path) -> Vec<Validity> {
+    let files = inspect::inspect(&[path.to_owned()], Timestamp::now()).files;
+    let certificates = files.into_iter().flat_map(|file| match file.content {
+        Content::Certificates { certificates } => certificates,
+        _ => Vec::new(),
+    });
+    certificates.map(|report| report.certificate.validity).collect()
+}
+
+fn expiry(kind: &str, path: &Utf8Path, Validity { not_before, not_after }: Validity) -> Certificate {
     Certificate {
         kind: kind.to_owned(),
-        path: path.to_string(),
+        path: camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).into_string(),
         not_after: not_after.to_string(),
         not_after_seconds: not_after.as_second(),
+        not_before_seconds: not_before.as_second(),
     }
 }
 

@@ -22,6 +22,7 @@ pub(crate) enum Code {
     StoreUnknown,
     CertificateExpiring,
     CertificateExpired,
+    CertificateNotYetValid,
     ClientCertificateMissing,
     ConfigWarning,
 }

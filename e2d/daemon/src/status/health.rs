@@ -4,10 +4,11 @@
 //! *Degraded* means that they can, but redundancy, backups or automatic repair are impaired. A wait degrades a serving
 //! node only if it is in [`HARMFUL_WAITS`], so routine waits do not make a health check flap.
 
+use super::certificates;
 use super::code::Code;
 use super::members::{State, is_serving};
 use super::text::duration;
-use crate::admin::v1::{Certificate, Condition, Health, Member, StatusReply, Store};
+use crate::admin::v1::{Condition, Health, Member, StatusReply, Store};
 use crate::run::code::Code as Run;
 use e2d_core::code::Code as Core;
 use e2d_core::quorum;
@@ -23,8 +24,6 @@ pub(crate) const UNAVAILABLE: &str = "unavailable";
 pub(super) const STALE_SECONDS: u64 = 5;
 /// Age beyond which a status is not trusted, here and by `/healthz` and `/readyz`.
 pub(crate) const MAX_AGE: Duration = Duration::from_secs(15);
-/// Remaining validity below which a certificate degrades the node. Routine renewal happens well before.
-const EXPIRY_SECONDS: i64 = 7 * 24 * 3600;
 /// Consecutive failures after which a retried action degrades the node.
 const PERSISTENT_FAILURES: u32 = 3;
 
@@ -86,7 +85,7 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
         let message = format!("{} consecutive failures; last error: {}", failure.count, failure.message);
         found.push(health(DEGRADED, &failure.reason, message, WHY));
     }
-    found.extend(reply.certificates.iter().filter_map(|certificate| expiry(certificate, now)));
+    found.extend(certificates::problems(&reply.certificates, now));
     found.extend(reply.hold.iter().map(|hold| {
         let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
         health(DEGRADED, Core::HoldActive, message, "e2d release")
@@ -232,23 +231,6 @@ fn backups(store: &Store) -> Vec<Health> {
         found.push(health(DEGRADED, Run::BackupUnrestorable, message, "e2d snapshot verify --drill"));
     }
     found
-}
-
-fn expiry(certificate: &Certificate, now: Timestamp) -> Option<Health> {
-    let left = certificate.not_after_seconds - now.as_second();
-    let code = if left < 0 { Code::CertificateExpired } else { Code::CertificateExpiring };
-    let next = match certificate.kind.as_str() {
-        "authority" => "e2d pki rotate --help",
-        _ => "e2d pki renew  # in the directory with the certificate and its CA",
-    };
-    (left < EXPIRY_SECONDS).then(|| health(DEGRADED, code, describe_expiry(certificate, now), next))
-}
-
-pub(super) fn describe_expiry(certificate: &Certificate, now: Timestamp) -> String {
-    let Certificate { kind, path, not_after, not_after_seconds } = certificate;
-    let kind = if kind == "authority" { "CA" } else { kind };
-    let verb = if *not_after_seconds < now.as_second() { "expired" } else { "expires" };
-    format!("the {kind} certificate {verb} at {not_after}: {path}")
 }
 
 /// Chooses the command to run for a wait or a degraded condition. None of them discards data.

@@ -126,6 +126,8 @@ remedies! { of_health, super::code::Code;
     RestoreAbandoned => Command(RetryRestore, "start the missing nodes, or empty ones"),
     CertificateExpiring CertificateExpired =>
         External("renew the certificate with `e2d pki renew`, where its CA key is"),
+    CertificateNotYetValid =>
+        External("correct the clock; if it is right, run `e2d pki renew` where the CA key is"),
     RequestSuperseded PeerUnreachable PeerTooOld RequestTimedOut ClientCertificateMissing ConfigWarning =>
         NotInStatus,
 }

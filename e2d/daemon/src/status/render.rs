@@ -2,7 +2,7 @@
 
 use super::code::Code;
 use super::text::{self, duration};
-use super::{health, members};
+use super::{certificates, health, members};
 use crate::admin::v1::{Condition, Database, Drill, Health, Lineage, StatusReply, Store};
 use indicatif::BinaryBytes;
 use jiff::Timestamp;
@@ -22,7 +22,7 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
     lines.cluster(reply);
     for certificate in &reply.certificates {
         if certificate.not_after_seconds < now.as_second() + EXPIRY_NOTICE_SECONDS {
-            lines.add("tls", &health::describe_expiry(certificate, now));
+            lines.add("tls", &certificates::describe(certificate, now));
         }
     }
     if let Some(hold) = &reply.hold {

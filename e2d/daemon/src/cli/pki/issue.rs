@@ -245,7 +245,8 @@ impl RenewArgs {
                 State::Seen(outcome) => {
                     all_good &= outcome.plan.report.iter().all(|(_, verdict)| is_good(verdict));
                     let what = if outcome.done.is_empty() { "kept" } else { "issued" };
-                    (what, outcome.plan.report.into_iter().map(|(_, verdict)| verdict.to_string()).collect())
+                    let verdicts = outcome.plan.report.iter().map(|(_, verdict)| verdict.to_string());
+                    (what, verdicts.chain(outcome.done.iter().map(why)).collect())
                 }
             };
             table.row([path.into_string(), what.into(), state]);

@@ -52,7 +52,8 @@ impl VerifyArgs {
             }
             output::print(&table.wrapped())?;
         }
-        let hint = "`e2d pki renew` reissues expiring certificates; `e2d pki inspect` shows details";
+        let hint =
+            "`e2d pki renew` reissues certificates that are expiring or not yet valid; `e2d pki inspect` shows details";
         match problems.len() {
             0 => Ok(()),
             count => Err(Failure::advise(ProblemsFound(count), hint).reason(Code::CertificateCheckFailed)),

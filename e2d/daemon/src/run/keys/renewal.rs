@@ -1,8 +1,9 @@
 //! Reloads certificates when their files change, and renews them automatically if the CA key is configured.
 //!
-//! Expiry is checked hourly instead of with a timer, because the system clock can jump.
+//! Expiry is checked hourly instead of with a timer, because the system clock can jump. A certificate that is not yet
+//! valid was issued while the clock was ahead. It locks out every client, so it is reissued at once.
 
-use super::Certificates;
+use super::{Certificates, validities};
 use crate::config::Keys;
 use crate::run::code::Code;
 use crate::run::context::Context;
@@ -21,6 +22,8 @@ use tokio::sync::mpsc;
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How often expiry is checked.
 const RENEW_INTERVAL: Duration = Duration::from_hours(1);
+/// How often reissuing a certificate that is not yet valid is retried.
+const REISSUE_INTERVAL: Duration = Duration::from_mins(1);
 
 /// The inode, mtime and size of each file.
 type Stamps = [Option<(u64, i64, i64, u64)>; 5];
@@ -30,12 +33,14 @@ struct Watcher {
     used: Stamps,
     last: Stamps,
     renewed: Option<Instant>,
+    /// When reissuing was last tried, while a certificate is not yet valid.
+    reissued: Option<Instant>,
 }
 
 /// Watches the files until the reconciler exits. Returns immediately without TLS.
 pub(in crate::run) async fn watch_files(context: Arc<Context>, events: mpsc::Sender<Event>) {
     let Some(used) = context.certificates.as_ref().map(stamps) else { return };
-    let mut watcher = Watcher { context, used, last: used, renewed: None };
+    let mut watcher = Watcher { context, used, last: used, renewed: None, reissued: None };
     while !events.is_closed() {
         // File I/O and key generation can block.
         let Ok(next) = tokio::task::spawn_blocking(move || watcher.poll()).await else { return };
@@ -50,13 +55,21 @@ pub(in crate::run) async fn watch_files(context: Arc<Context>, events: mpsc::Sen
 impl Watcher {
     fn poll(mut self) -> Self {
         let Some(certificates) = &self.context.certificates else { return self };
-        if self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL) {
+        let second = Timestamp::now().as_second();
+        let is_early = certificates.expiries().iter().any(|certificate| second < certificate.not_before_seconds);
+        let reissues = is_early && self.reissued.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
+        if reissues || self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL) {
             renew(&certificates.keys);
             self.renewed = Some(Instant::now());
         }
+        if reissues {
+            self.reissued = Some(Instant::now());
+        }
+        // A file that was refused as not yet valid becomes valid without changing.
+        let became_valid = !is_early && self.reissued.take().is_some() && !certificates.is_current();
         let now = stamps(certificates);
         // A renewal replaces several files, so wait until they stop changing.
-        if now != self.used && now == self.last {
+        if became_valid || (now != self.used && now == self.last) {
             certificates.reload();
             self.used = now;
         }
@@ -71,6 +84,15 @@ fn stamps(certificates: &Certificates) -> Stamps {
         let file = std::fs::metadata(path).ok()?;
         Some((file.ino(), file.mtime(), file.mtime_nsec(), file.len()))
     })
+}
+
+/// Reissues the server and peer certificates before startup if one is not yet valid, and the CA key is configured.
+pub(in crate::run) fn reissue_future_certificates(keys: &Keys) {
+    let now = Timestamp::now();
+    let is_early = |cert: &Utf8PathBuf| validities(cert).first().is_some_and(|validity| now < validity.not_before);
+    if is_early(&keys.server.cert) || is_early(&keys.peer.cert) {
+        renew(keys);
+    }
 }
 
 /// Reissues the certificates that are due, if the CA key is configured.
@@ -94,7 +116,10 @@ fn renew(keys: &Keys) {
     for (file, state) in renew::run(&pairs, &[issuer], Timestamp::now()) {
         match state {
             State::Seen(outcome) if outcome.done.is_empty() => {}
-            State::Seen(_) => tracing::info!(%file, "certificate renewed"),
+            State::Seen(outcome) => {
+                let action = outcome.done.last().map(ToString::to_string);
+                tracing::info!(%file, action, "certificate renewed");
+            }
             State::Left { why, .. } => tracing::debug!(%file, why, "certificate not renewed"),
             State::Failed(error) => {
                 let error = chain(&error);

@@ -1,7 +1,7 @@
 //! Health of each kind of node, as a table of changes to a healthy leader's status.
 
 use super::*;
-use crate::admin::v1::{Drill, Failure, Hold, Lineage, Peer};
+use crate::admin::v1::{Certificate, Drill, Failure, Hold, Lineage, Peer};
 use crate::status::convert::condition;
 
 /// The leader of a healthy three-node cluster.
@@ -44,6 +44,7 @@ fn apply(reply: &mut StatusReply, change: &str) {
         ("alarm", alarm) => reply.alarms.push(alarm.into()),
         ("age", seconds) => reply.age_seconds = seconds.parse().unwrap(),
         ("cert-days", days) => reply.certificates.push(certificate(days.parse().unwrap())),
+        ("cert-early", _) => reply.certificates.push(Certificate { not_before_seconds: 1, ..certificate(365) }),
         ("retrying", count) => reply.failures.push(failure(count.parse().unwrap(), true)),
         ("failed-earlier", _) => reply.failures.push(failure(9, false)),
         ("store-error", code) => (store.trouble, store.reason) = ("detail".into(), code.into()),
@@ -144,6 +145,7 @@ fn impaired_redundancy_backups_or_repair_are_degraded() {
         ("condition=DiscoveryFailed", "DiscoveryFailed", "e2d doctor"),
         ("cert-days=6", "CertificateExpiring", "e2d pki renew"),
         ("cert-days=-1", "CertificateExpired", "e2d pki renew"),
+        ("cert-early", "CertificateNotYetValid", "e2d pki renew"),
         ("held", "HoldActive", "e2d release"),
         ("age=5", "DaemonStalled", LOG),
     ];
