@@ -29,7 +29,8 @@ const SUM_WITHIN: Duration = Duration::from_mins(30);
 /// The longest reason that is recorded, in characters.
 const MAX_REASON: usize = 500;
 /// What is said where the machine is to blame, and not the backup.
-const OF_THE_MACHINE: [&str; 4] = ["no space left", "quota exceeded", "cannot allocate memory", "signal: 9"];
+const OF_THE_MACHINE: [&str; 6] =
+    ["no space left", "quota exceeded", "cannot allocate memory", "out of memory", "too many open files", "signal: 9"];
 
 /// Why there is no result. It says nothing of the backup.
 #[derive(Debug, thiserror::Error)]

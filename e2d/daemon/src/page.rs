@@ -5,7 +5,7 @@
 
 mod backups;
 mod observe;
-mod redact;
+pub(crate) mod redact;
 mod render;
 mod server;
 #[cfg(test)]

@@ -29,8 +29,8 @@ use rustix::process::Signal;
 use std::fmt;
 use std::io;
 use std::os::fd::OwnedFd;
-use std::os::unix::process::CommandExt;
-use std::process::{Command, Stdio};
+use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::io::Interest;
@@ -260,6 +260,12 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
 fn explain(home: &Utf8Path, run: RunId, status: Option<process::Status>) -> io::Result<Exit> {
     let exit = exit::classify(status, &log::tail(home, run)?);
     Ok(exit.on_a_disk_with(durable::free_bytes(home)?))
+}
+
+/// Returns the error in the log file of a temporary etcd that explains its exit.
+pub(crate) fn logged_error(log: &Utf8Path, status: ExitStatus) -> Option<String> {
+    let status = status.code().map(process::Status::Code).or(status.signal().map(process::Status::Signal));
+    exit::classify(status, &log::end_of(log).ok()?).error
 }
 
 impl Child {

@@ -10,6 +10,7 @@ pub mod datadir;
 pub mod durable;
 pub mod launch;
 pub mod observe;
+mod output;
 pub mod programs;
 pub mod restore;
 pub mod scrape;

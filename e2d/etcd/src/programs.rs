@@ -221,6 +221,12 @@ async fn version_of((name, install): Wanted, path: &Utf8Path, within: Duration) 
     if let Some(source) = cut_short(&output) {
         return Err(FindError::Unasked { path, source });
     }
+    // For example, a missing shared library.
+    if !output.status.success()
+        && let Some(cause) = crate::output::cause(&String::from_utf8_lossy(&output.stderr))
+    {
+        return Err(FindError::Run { path, install, source: io::Error::other(format!("{cause} ({})", output.status)) });
+    }
     let banner: Vec<u8> = output.stdout.into_iter().take(4096).collect();
     EtcdVersion::from_banner(&String::from_utf8_lossy(&banner)).map_err(|source| FindError::Version {
         path,
@@ -297,6 +303,9 @@ mod tests {
         folder.write("etcd", "\x7fELF for another machine");
         let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
         assert!(matches!(error, FindError::Run { .. }), "{error}");
+        folder.write("etcd", "#!/bin/sh\necho 'libc.so.6: version GLIBC_2.38 not found' >&2; exit 1\n");
+        let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
+        assert!(e2d_support::error::chain(&error).contains("GLIBC_2.38 not found"), "{error}");
     }
 
     #[tokio::test]

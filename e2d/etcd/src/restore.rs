@@ -14,6 +14,7 @@ use crate::datadir::quarantine::{self, QuarantineError};
 use crate::datadir::{self, Contents, InspectError};
 use crate::durable;
 use crate::launch::{Launch, Start, Url};
+use crate::output;
 use crate::programs::{Program, RestorePrograms};
 use crate::tool;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -24,8 +25,8 @@ use std::process::Stdio;
 use tokio::io::AsyncReadExt;
 use tokio::process::Command;
 
-/// How much of a tool's words an error repeats, in bytes.
-const MOST_SAID: usize = 4096;
+/// How much of a tool's stderr is searched for the cause of a failure, in bytes.
+const MAX_STDERR: usize = 64 << 10;
 
 /// Whose data was made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,7 +84,7 @@ pub enum RestoreError {
         program: Utf8PathBuf,
         /// What it was to restore.
         database: Utf8PathBuf,
-        /// Its last words, at most 4 KiB.
+        /// The errors that it logged, and its exit status.
         said: String,
     },
     /// The tool made something else than was asked for.
@@ -343,31 +344,29 @@ async fn run(
     tool::ends_with_us(&mut command);
     let failed = |said| RestoreError::Tool { program: program.path.clone(), database: database.to_owned(), said };
     let mut tool = command.spawn().map_err(|source| RestoreError::Io { path: program.path.clone(), source })?;
-    let said = match tool.stderr.take() {
-        Some(errors) => last_words(errors).await,
-        None => String::new(),
+    let cause = match tool.stderr.take() {
+        Some(stderr) => output::cause(&read_stderr(stderr).await),
+        None => None,
     };
     let status = tool.wait().await.map_err(|source| RestoreError::Io { path: program.path.clone(), source })?;
-    if status.success() { Ok(()) } else { Err(failed(if said.is_empty() { status.to_string() } else { said })) }
+    if status.success() {
+        return Ok(());
+    }
+    Err(failed(cause.map_or_else(|| status.to_string(), |cause| format!("{cause} ({status})"))))
 }
 
-/// Reads to the end and keeps the last words, without those that are mere information.
-async fn last_words(mut errors: tokio::process::ChildStderr) -> String {
-    let mut kept = Vec::new();
-    let mut buffer = vec![0; 4096];
-    while let Ok(count @ 1..) = errors.read(&mut buffer).await {
-        kept.extend_from_slice(buffer.get(..count).unwrap_or_default());
-        let excess = kept.len().saturating_sub(16 * MOST_SAID);
-        kept.drain(..excess);
+/// Reads to the end, and returns the last part before any stack dump.
+async fn read_stderr(mut stderr: tokio::process::ChildStderr) -> String {
+    let (mut kept, mut buffer) = (Vec::new(), vec![0; 4096]);
+    let mut is_complete = false;
+    while let Ok(count @ 1..) = stderr.read(&mut buffer).await {
+        if !is_complete {
+            kept.extend_from_slice(buffer.get(..count).unwrap_or_default());
+            kept.drain(..kept.len().saturating_sub(MAX_STDERR));
+            is_complete = String::from_utf8_lossy(&kept).contains(output::STACK_DUMP);
+        }
     }
-    let text = String::from_utf8_lossy(&kept);
-    let is_telling =
-        |line: &&str| !line.trim().is_empty() && !line.contains("\"level\":\"info\"") && !line.contains("\tinfo\t");
-    // A panic's stack tells an operator nothing.
-    let telling = text.lines().take_while(|line| !line.starts_with("goroutine ")).filter(is_telling);
-    let mut said = telling.collect::<Vec<_>>().join("; ");
-    let excess = said.len().saturating_sub(MOST_SAID);
-    said.split_off(said.ceil_char_boundary(excess))
+    String::from_utf8_lossy(&kept).into_owned()
 }
 
 /// Runs what waits for the disk on a thread of its own.

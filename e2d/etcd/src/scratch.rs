@@ -7,6 +7,7 @@
 
 mod token;
 
+use crate::child;
 use crate::client::{CallError, Client, Kind, Login, Place, Reading, Session};
 use crate::durable;
 use crate::programs::Program;
@@ -29,8 +30,6 @@ pub const LOG: &str = "etcd.log";
 /// How often it is asked whether it serves.
 const ASK_EVERY: Duration = Duration::from_millis(50);
 const METRICS_TIMEOUT: Duration = Duration::from_secs(30);
-/// How much of its last words an error repeats, in bytes.
-const MOST_SAID: usize = 1024;
 
 /// A server that runs.
 #[derive(Debug)]
@@ -52,13 +51,13 @@ pub enum ScratchError {
         source: io::Error,
     },
     /// It ended.
-    #[error("temporary etcd ({program}) exited with {status}; last log line: {said}")]
+    #[error("temporary etcd ({program}) exited with {status}: {said}")]
     Ended {
         /// The program.
         program: Utf8PathBuf,
         /// How.
         status: ExitStatus,
-        /// Its last words, at most 1 KiB.
+        /// The error that it logged.
         said: String,
     },
     /// It cannot be asked.
@@ -87,7 +86,9 @@ impl Scratch {
         loop {
             if let Some(status) = scratch.child.try_wait().map_err(failed)? {
                 let program = program.path.clone();
-                return Err(ScratchError::Ended { program, status, said: last_words(&scratch.dir.join(LOG)) });
+                let said = child::logged_error(&scratch.dir.join(LOG), status);
+                let said = said.unwrap_or_else(|| "it logged no error".to_owned());
+                return Err(ScratchError::Ended { program, status, said });
             }
             match scratch.client.revision(Reading::Linearizable).await {
                 Ok(_) => return Ok(scratch),
@@ -139,10 +140,4 @@ fn arguments(program: &Program) -> Vec<String> {
         arguments.push("--unsafe-no-fsync".to_owned());
     }
     arguments
-}
-
-fn last_words(log: &Utf8Path) -> String {
-    let said = fs_err::read(log).unwrap_or_default();
-    let said = String::from_utf8_lossy(said.get(said.len().saturating_sub(MOST_SAID)..).unwrap_or(&said)).into_owned();
-    said.lines().next_back().unwrap_or("no output").to_owned()
 }

@@ -68,7 +68,12 @@ pub(super) fn fsync(checks: &mut Checks, data_dir: &Utf8Path) {
     let directory = data_dir.ancestors().find(|path| path.exists()).unwrap_or(Utf8Path::new("."));
     match fsync_p99(directory) {
         Err(error) => {
-            let fix = "set --data-dir to a directory that the daemon's user can write";
+            let fix = match error.kind() {
+                io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => {
+                    "free space on the data disk, or enlarge it"
+                }
+                _ => "set --data-dir to a directory that the daemon's user can write",
+            };
             checks.fail("fsync", format!("cannot write in {directory}: {error}"), fix);
         }
         Ok(p99) if p99 > FSYNC_P99 => {

@@ -12,7 +12,7 @@ const SECRET_PREFIXES: &[&str] = &["Bearer ", "--password "];
 const USER_PREFIXES: &[&str] = &["--user ", "--user=", "ETCDCTL_USER="];
 
 /// Masks PEM blocks, passwords in URLs, bearer tokens and the values of secret parameters.
-pub(super) fn redact(text: &str) -> String {
+pub(crate) fn redact(text: &str) -> String {
     let (mut redacted, mut rest) = (String::new(), text);
     while let Some(next) = rest.chars().next() {
         if let Some(length) = secret_length(&redacted, rest).filter(|length| *length > 0) {

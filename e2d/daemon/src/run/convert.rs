@@ -3,6 +3,7 @@
 use super::context::Context;
 use crate::config::{KeyPair, Security};
 use crate::disk::foreign_owner;
+use crate::status::full_disk::DISK_FULL;
 use camino::Utf8Path;
 use e2d_backup::archive::{Archive, Manifest};
 use e2d_backup::catalogue::{Contents, Unreadable};
@@ -68,14 +69,14 @@ pub(crate) fn data(contents: Data, program: EtcdVersion) -> DataDir {
 
 /// Classifies an exit of etcd.
 pub(crate) fn exit(exit: &Exit) -> ExitCause {
-    let message = exit.lines.last().cloned().unwrap_or_else(|| "no log output".to_owned());
+    let message = describe_exit(exit);
     match exit.cause {
         Cause::Stopped => ExitCause::Stopped,
         Cause::RemovedFromCluster => ExitCause::Removed,
-        Cause::DataCorrupt => ExitCause::Corrupt(message),
-        Cause::NewerData => ExitCause::NewerData(message),
-        cause if may_be_damage(exit) => ExitCause::Crashed(format!("{}: {message}", describe_exit(cause, exit))),
-        cause => ExitCause::Failed(format!("{}: {message}", describe_exit(cause, exit))),
+        Cause::DataCorrupt => ExitCause::Corrupt(exit.error.clone().unwrap_or(message)),
+        Cause::NewerData => ExitCause::NewerData(exit.error.clone().unwrap_or(message)),
+        _ if may_be_damage(exit) => ExitCause::Crashed(message),
+        _ => ExitCause::Failed(message),
     }
 }
 
@@ -89,15 +90,15 @@ fn may_be_damage(exit: &Exit) -> bool {
     }
 }
 
-/// Describes the cause and the exit status.
-fn describe_exit(cause: Cause, exit: &Exit) -> String {
+/// Describes the cause, the exit status and the error that etcd logged.
+fn describe_exit(exit: &Exit) -> String {
     let by = match (exit.code, exit.signal) {
         (Some(code), _) => format!(" (exit code {code})"),
         (_, Some(signal)) => format!(" (signal {signal})"),
         _ => String::new(),
     };
-    let what = match cause {
-        Cause::DiskFull => "the disk is full",
+    let what = match exit.cause {
+        Cause::DiskFull => DISK_FULL,
         Cause::PortInUse => "a port is already in use",
         Cause::Certificate => "a certificate or key is invalid",
         Cause::BadFlag => "etcd rejected a flag",
@@ -105,7 +106,13 @@ fn describe_exit(cause: Cause, exit: &Exit) -> String {
         Cause::Killed => "etcd was killed",
         _ => "etcd exited",
     };
-    what.to_owned() + &by
+    let detail = match (&exit.error, exit.cause, exit.signal) {
+        (Some(error), ..) => format!(": {error}"),
+        (None, Cause::Killed, Some(nix::libc::SIGKILL) | None) => "; check `dmesg` for the OOM killer".to_owned(),
+        (None, Cause::Other, _) => " without logging an error".to_owned(),
+        (None, ..) => String::new(),
+    };
+    format!("{what}{by}{detail}")
 }
 
 /// Builds etcd's launch parameters for a planned start.

@@ -1,9 +1,10 @@
 //! Turns the remedies of the current conditions into complete commands. Pure.
 
-use super::health;
 use super::members::State;
 use super::remedy::{self, Operation, Remedy};
+use super::{full_disk, health};
 use crate::admin::v1::{Fix, Recovery, StatusReply};
+use crate::run::code::Code as Run;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -20,6 +21,8 @@ pub(crate) fn list(reply: &StatusReply, now: Timestamp) -> Vec<Fix> {
 
 fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
     let (message, command) = match remedy::of(&reason)? {
+        // A recovery needs space too, and would give up data that is intact.
+        _ if reason == Run::EtcdCrashLoop.to_string() && full_disk::is_cause(reply) => (full_disk::FIX, String::new()),
         Remedy::Automatic | Remedy::NotInStatus => return None,
         Remedy::External(message) => (message, String::new()),
         Remedy::Command(operation, alternative) => {

@@ -4,10 +4,11 @@
 //! *Degraded* means that they can, but redundancy, backups or automatic repair are impaired. A wait degrades a serving
 //! node only if it is in [`HARMFUL_WAITS`], so routine waits do not make a health check flap.
 
-use super::certificates;
 use super::code::Code;
 use super::members::{State, is_serving};
+use super::names::Names;
 use super::text::duration;
+use super::{certificates, full_disk};
 use crate::admin::v1::{Condition, Health, Member, StatusReply, Store};
 use crate::run::code::Code as Run;
 use e2d_core::code::Code as Core;
@@ -196,7 +197,8 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
             State::Unsupervised => (Code::MemberUnsupervised.to_string(), "is up, but its e2d is unreachable", remote),
             State::Up | State::NotStarted | State::Unknown => return None,
         };
-        Some(health(DEGRADED, code, format!("member {} ({}) {what}", member.id, member.peer_url), next))
+        let message = format!("member {} ({}) {what}", member.id, member.peer_url);
+        Some(health(DEGRADED, code, Names::of(reply).apply(&message), next))
     };
     let (mut found, count) = if is_spare(reply) {
         (Vec::new(), serving_peers(reply))
@@ -239,6 +241,7 @@ fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
     let run = |codes: &[Run]| is(condition, codes);
     let no_quorum = core(&[Core::QuorumLost, Core::QuorumPending, Core::MemberLossUnconfirmed]);
     let rules = [
+        ((run(&[Run::EtcdCrashLoop]) || core(&[Core::RetryBackoff])) && full_disk::is_cause(reply), full_disk::NEXT),
         (no_quorum && can_recover(reply), "e2d recover  # dry run; first try to restart the unreachable nodes"),
         (
             reply.recovery.is_some() && core(&[Core::DataCorrupt, Core::DiskMoved, Core::DiskRolledBack]),

@@ -2,7 +2,8 @@
 
 use super::advice::advice;
 use super::convert::{self, condition, remembered};
-use super::{backups, fix, health};
+use super::names::Names;
+use super::{backups, fix, full_disk, health};
 use crate::admin::v1::{
     Certificate, ClientFiles, Condition, Database, Failure, Hold, Member, Peer, Recovery, StatusReply, Store,
 };
@@ -51,7 +52,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
     let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
     let (waits, waiting) = waits(world, report).into_iter().unzip();
     let drill_advice = numbers.drilled.as_ref().and_then(|last| last.drill.fault()).map(|_| DRILL_ADVICE.to_owned());
-    StatusReply {
+    let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         etcd_version: daemon.etcd_version,
         node: world.node().map(|node| node.to_string()).unwrap_or_default(),
@@ -110,7 +111,19 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
             quota_bytes: space.quota_bytes,
             full_in_seconds: numbers.full_in.map(|left| left.as_secs()),
         }),
+    };
+    if full_disk::is_cause(&reply) {
+        let data_dir = &daemon.config.site.data_dir;
+        reply.advice.insert(0, full_disk::advice(camino::absolute_utf8(data_dir).as_ref().unwrap_or(data_dir)));
     }
+    if !reply.waits.is_empty() {
+        let names = Names::of(&reply).with(world.lineage());
+        let waiting = reply.waiting.iter_mut().map(|wait| &mut wait.message);
+        for message in waiting.chain(&mut reply.waits).chain(&mut reply.advice) {
+            *message = names.apply(message);
+        }
+    }
+    reply
 }
 
 /// Lists the waits of the plan, of EC2 and of this instance's termination, each as text and with its code.

@@ -101,7 +101,7 @@ remedies! { of_core, e2d_core::code::Code;
 
 remedies! { of_runtime, crate::run::code::Code;
     NoSpaceAlarm BackupUnrestorable => Automatic,
-    EtcdCrashLoop => Command(Recover, "wait for the resync, or fix the error in e2d/etcd.log"),
+    EtcdCrashLoop => Command(Recover, "fix the error in the message or in e2d/etcd.log; e2d keeps restarting etcd"),
     LifecycleRuleDangerous LifecycleRulesUnreadable DiscoveryFailed LifecycleHookFailed =>
         External("fix the access or configuration problem that `e2d doctor` reports"),
     DataDiskMissing => External("mount the data disk"),

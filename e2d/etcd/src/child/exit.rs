@@ -18,6 +18,8 @@ pub struct Exit {
     pub signal: Option<i32>,
     /// The last lines that tell of it, oldest first: at most [`MOST_LINES`] of at most [`LONGEST_LINE`] characters.
     pub lines: Vec<String>,
+    /// The log line that explains the exit, if one does. A process that was killed has none.
+    pub error: Option<String>,
 }
 
 /// Why an etcd ended.
@@ -129,6 +131,8 @@ struct Line<'a> {
 struct Read {
     grave: bool,
     fatal: bool,
+    /// Whether this is plain text, or a log entry with an error that is more than information.
+    suspect: bool,
     text: String,
 }
 
@@ -155,7 +159,22 @@ pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
     } else {
         Cause::Other
     };
-    Exit { cause, code, signal, lines: telling(lines, fatal) }
+    let error = explanation(&lines, fatal, cause).map(|line| line.text.clone());
+    Exit { cause, code, signal, lines: telling(lines, fatal), error }
+}
+
+/// Warnings that a running etcd logs about other processes.
+const ROUTINE: [&str; 2] = ["rejected connection", "prober detected"];
+
+/// Finds the line that gave the cause, or else the first fatal one. Without one, only the last line can be the cause.
+fn explanation(lines: &[Read], fatal: Option<usize>, cause: Cause) -> Option<&Read> {
+    let Some(first) = fatal else {
+        let is_error = |line: &&Read| line.suspect && !ROUTINE.iter().any(|routine| line.text.starts_with(routine));
+        return lines.last().filter(is_error).filter(|_| cause == Cause::Other);
+    };
+    let signs = SIGNS.iter().filter(|(of, _)| *of == cause).flat_map(|(_, signs)| *signs);
+    let is_sign = |line: &&Read| line.grave && signs.clone().any(|sign| line.text.contains(sign));
+    lines.iter().skip(first).find(is_sign).or(lines.get(first))
 }
 
 const TERM: i32 = 15;
@@ -202,14 +221,16 @@ fn read(line: &str) -> Read {
             _ => String::new(),
         };
         let fatal = matches!(&*level, "fatal" | "panic" | "dpanic");
-        return Read { grave: fatal || level == "error", fatal, text: cut(&format!("{msg}{error}")) };
+        let grave = fatal || level == "error";
+        let suspect = grave || (level == "warn" && !error.is_empty());
+        return Read { grave, fatal, suspect, text: cut(&format!("{msg}{error}")) };
     }
     // Before its logger is set up etcd writes plain lines, and a panic is one always.
     let fatal = is_panic(line) || is_bad_flag(line);
     let grave = fatal || line.starts_with("[signal ");
     // Anything else may be a stack trace, a usage text or a torn line: only its beginning, and only if it is no JSON.
     let text = if line.starts_with('{') { String::new() } else { cut(line) };
-    Read { grave, fatal, text }
+    Read { grave, fatal, suspect: !text.is_empty(), text }
 }
 
 #[cfg(test)]
@@ -285,6 +306,29 @@ mod tests {
 {"level":"warn","msg":"prober detected","error":"no space left on device"}"#;
         assert_eq!(cause(Some(Status::Signal(9)), log), Cause::Killed);
         assert_eq!(cause(Some(Status::Code(1)), log), Cause::Other);
+    }
+
+    #[test]
+    fn the_error_is_the_cause_and_not_the_last_line() {
+        let serving = r#"{"level":"info","msg":"serving client traffic insecurely"}"#;
+        let rejected = r#"{"level":"warn","msg":"rejected connection","error":"EOF"}"#;
+        let flags = r#"{"level":"warn","msg":"failed to verify flags","error":"bad URL"}"#;
+        let full = r#"{"level":"fatal","msg":"failed to commit tx","error":"no space left on device"}
+{"level":"error","msg":"setting up serving from embedded etcd failed.","error":"http: Server closed"}"#;
+        let fault = "panic: runtime error\n[signal SIGBUS: bus error]\n\ngoroutine 1 [running]:\nmain.main()";
+        for (status, log, expected) in [
+            (Status::Signal(9), serving, None),
+            (Status::Signal(9), flags, None),
+            (Status::Code(1), serving, None),
+            (Status::Code(1), rejected, None),
+            (Status::Code(1), flags, Some("failed to verify flags: bad URL")),
+            (Status::Code(127), "etcd: not found", Some("etcd: not found")),
+            (Status::Code(1), full, Some("failed to commit tx: no space left on device")),
+            (Status::Code(2), fault, Some("[signal SIGBUS: bus error]")),
+            (Status::Code(2), "panic: first\npanic: second\n\ngoroutine 1 [running]:", Some("panic: first")),
+        ] {
+            assert_eq!(classify(Some(status), log).error.as_deref(), expected, "{log}");
+        }
     }
 
     #[test]

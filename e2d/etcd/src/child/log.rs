@@ -75,7 +75,7 @@ pub(super) fn tail(home: &Utf8Path, run: RunId) -> io::Result<String> {
     Ok(format!("{before}{text}"))
 }
 
-fn end_of(path: &Utf8Path) -> io::Result<String> {
+pub(super) fn end_of(path: &Utf8Path) -> io::Result<String> {
     let mut file = match fs_err::File::open(path) {
         Ok(file) => file,
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(String::new()),

@@ -36,7 +36,8 @@ impl Program {
             return Ok(());
         }
         let said = String::from_utf8_lossy(&output.stderr);
-        let said = said.lines().next().unwrap_or("no output").chars().take(200).collect();
+        let said = crate::output::cause(&said)
+            .map_or_else(|| output.status.to_string(), |cause| cause.chars().take(200).collect());
         Err(ArgumentError::Refused { path: self.path.clone(), said })
     }
 }

@@ -60,5 +60,5 @@ async fn a_copy_that_is_no_database_ends_in_an_error() {
     std::fs::create_dir_all(home.join("data/member/snap")).unwrap();
     std::fs::write(home.join("data/member/snap/db"), vec![7; 40_960]).unwrap();
     let error = Scratch::start(&parts.programs.etcd, home).await.unwrap_err();
-    assert!(matches!(&error, ScratchError::Ended { said, .. } if said != "no output"), "{error}");
+    assert!(matches!(&error, ScratchError::Ended { said, .. } if said.contains("database")), "{error}");
 }

@@ -4,6 +4,7 @@
 //! each. `gone` is trusted only if the same output lists this machine as running, because every machine appears gone
 //! from the wrong account or region. Nothing waits for the program, so a cloud outage blocks nothing (S17).
 
+use crate::page::redact::redact;
 use crate::run::code::Code;
 use crate::run::event::Event;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -13,7 +14,7 @@ use std::io;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tokio::io::AsyncReadExt as _;
-use tokio::process::Command;
+use tokio::process::{ChildStderr, Command};
 use tokio::sync::{mpsc, watch};
 
 /// The polling interval while a member is unreachable or the program fails.
@@ -22,6 +23,12 @@ const POLL_INTERVAL: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The output limit of one invocation.
 const MAX_ANSWER_BYTES: u64 = 64 * 1024;
+/// How long a failed program's stderr may stay open, which a process that it left behind can cause.
+const STDERR_TIMEOUT: Duration = Duration::from_secs(1);
+/// The length limit of a quoted line, in characters.
+const MAX_CAUSE_CHARS: usize = 300;
+/// Words that mark a line of stderr as an error message.
+const ERROR_WORDS: [&str; 8] = ["error", "exception", "fatal", "fail", "denied", "unable", "cannot", "not found"];
 
 /// Why the program gave no usable result.
 #[derive(Debug, thiserror::Error)]
@@ -30,8 +37,8 @@ enum CloudError {
     Io(#[from] io::Error),
     #[error("timed out after {} s", TIMEOUT.as_secs())]
     Timeout(#[from] tokio::time::error::Elapsed),
-    #[error("failed with {0}")]
-    Failed(ExitStatus),
+    #[error("failed with {0}{1}")]
+    Failed(ExitStatus, String),
     #[error("expected this machine's name, got {0:?}")]
     InvalidName(String),
     #[error("this machine ({0}) is not reported as running; check the account and region")]
@@ -105,8 +112,9 @@ async fn terminated(program: &Utf8Path, own: &str, names: &BTreeSet<String>) -> 
 
 async fn invoke(program: &Utf8Path, names: &[&str]) -> Result<String, CloudError> {
     let mut command = Command::new(program);
-    command.args(names).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::null()).kill_on_drop(true);
+    command.args(names).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped()).kill_on_drop(true);
     let mut child = command.spawn()?;
+    let stderr = tokio::spawn(read_stderr(child.stderr.take()));
     let mut answer = String::new();
     let answered = async {
         if let Some(stdout) = child.stdout.take() {
@@ -115,7 +123,30 @@ async fn invoke(program: &Utf8Path, names: &[&str]) -> Result<String, CloudError
         child.wait().await
     };
     let status = tokio::time::timeout(TIMEOUT, answered).await??;
-    if status.success() { Ok(answer) } else { Err(CloudError::Failed(status)) }
+    if status.success() {
+        return Ok(answer);
+    }
+    let stderr = tokio::time::timeout(STDERR_TIMEOUT, stderr).await.ok().and_then(Result::ok).unwrap_or_default();
+    Err(CloudError::Failed(status, cause(&stderr).map(|cause| format!(": {cause}")).unwrap_or_default()))
+}
+
+/// Returns the start of stderr. The rest is drained, so that the program does not block.
+async fn read_stderr(stderr: Option<ChildStderr>) -> String {
+    let mut start = Vec::new();
+    if let Some(mut stderr) = stderr {
+        let _ = (&mut stderr).take(MAX_ANSWER_BYTES).read_to_end(&mut start).await;
+        let _ = tokio::io::copy(&mut stderr, &mut tokio::io::sink()).await;
+    }
+    String::from_utf8_lossy(&start).into_owned()
+}
+
+/// Picks the first error message in stderr, or else the last line, and masks credentials in it. Stack frames are
+/// skipped, and so are shell traces, which show arguments.
+fn cause(stderr: &str) -> Option<String> {
+    let mut lines = stderr.lines().filter(|line| !line.is_empty() && !line.starts_with([' ', '\t', '+']));
+    let is_error = |line: &&str| ERROR_WORDS.iter().any(|word| line.to_lowercase().contains(word));
+    let line = lines.clone().find(is_error).or_else(|| lines.next_back())?;
+    Some(redact(&line.chars().filter(|c| !c.is_control()).take(MAX_CAUSE_CHARS).collect::<String>()))
 }
 
 #[cfg(test)]
@@ -142,8 +173,17 @@ mod tests {
         let wrong_account = program(dir, "for name; do echo $name gone; done");
         assert!(matches!(terminated(&wrong_account, "me", &names).await, Err(CloudError::OwnMachineMissing(_))));
         let failed = program(dir, "echo me running; echo a gone; exit 3");
-        assert!(matches!(terminated(&failed, "me", &names).await, Err(CloudError::Failed(_))));
+        assert!(matches!(terminated(&failed, "me", &names).await, Err(CloudError::Failed(..))));
         assert_eq!(name(&program(dir, "echo i-1")).await.unwrap(), "i-1");
         assert!(matches!(name(&program(dir, "echo no such thing")).await, Err(CloudError::InvalidName(_))));
+    }
+
+    #[tokio::test]
+    async fn a_failure_quotes_its_cause_without_credentials() {
+        let scratch = tempfile::tempdir().unwrap();
+        let script = "exec >&2; echo '+ login --fail hunter2'; echo 'Error: denied for token=hunter2'; \
+            yes 'see --help' | head -n 20000; exit 3";
+        let error = name(&program(Utf8Path::from_path(scratch.path()).unwrap(), script)).await.unwrap_err();
+        assert_eq!(error.to_string(), "failed with exit status: 3: Error: denied for token=[redacted]");
     }
 }

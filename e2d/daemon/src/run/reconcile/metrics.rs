@@ -113,7 +113,10 @@ impl Reconciler {
             self.metrics.served_at = Some(world.now);
         }
         let crash_loop = if world.crashes.is_looping() {
-            let next = resync::obstacle(world).unwrap_or("the member is resynced at its next failure");
+            let next = match resync::obstacle(world) {
+                Some(_) if world.size() == 1 => "there is no other member to resync from",
+                obstacle => obstacle.unwrap_or("the member is resynced at its next failure"),
+            };
             Some(format!("{}; {next}", world.crashes))
         } else {
             let failure =

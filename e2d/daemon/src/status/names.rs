@@ -1,0 +1,98 @@
+//! Replaces member and node IDs in messages with names. Pure.
+//!
+//! An etcd member name is the node's `--name` followed by its node ID. The first part is shown alone if it is unique.
+
+use crate::admin::v1::StatusReply;
+use e2d_core::lineage::Lineage;
+use std::collections::BTreeMap;
+
+/// The number of hexadecimal digits in an ID.
+const ID_DIGITS: usize = 16;
+/// The words after which an ID is replaced. Elsewhere it can be the argument of a command.
+const NOUNS: [&str; 3] = ["member ", "learner ", "node "];
+
+/// Member names by member ID and by node ID.
+pub(super) struct Names(BTreeMap<String, String>);
+
+impl Names {
+    /// Collects the names that etcd and gossip report.
+    pub(super) fn of(reply: &StatusReply) -> Self {
+        let mut names = Self(BTreeMap::new());
+        names.add(&reply.node, &reply.name);
+        for peer in &reply.peers {
+            names.add(&peer.node, &peer.name);
+        }
+        for member in &reply.members {
+            names.add(&member.id, &member.name);
+            names.add(split(&member.name).map_or("", |(_, node)| node), &member.name);
+        }
+        names
+    }
+
+    /// Adds the names that follow from the lineage object, which is all that a node knows after it restarts alone.
+    pub(super) fn with(mut self, lineage: Option<&Lineage>) -> Self {
+        let Some(lineage) = lineage else { return self };
+        for founder in &lineage.claim.founders {
+            self.add(&founder.node.to_string(), &founder.name);
+        }
+        for member in &lineage.members {
+            if let Some(name) = member.node.and_then(|node| self.0.get(&node.to_string()).cloned()) {
+                self.add(&member.member.to_string(), &name);
+            }
+        }
+        self
+    }
+
+    fn add(&mut self, id: &str, name: &str) {
+        if !id.is_empty() && !name.is_empty() {
+            self.0.entry(id.to_owned()).or_insert_with(|| name.to_owned());
+        }
+    }
+
+    fn shortest<'a>(&self, name: &'a str) -> &'a str {
+        let Some((label, _)) = split(name) else { return name };
+        let is_namesake = |other: &String| other != name && split(other).map_or(other.as_str(), |(of, _)| of) == label;
+        if self.0.values().any(is_namesake) { name } else { label }
+    }
+
+    /// Replaces each known ID that follows `member`, `learner` or `node`.
+    pub(super) fn apply(&self, message: &str) -> String {
+        let mut message = message.to_owned();
+        for (id, name) in &self.0 {
+            if message.contains(id) {
+                let name = self.shortest(name);
+                for noun in NOUNS {
+                    message = message.replace(&format!("{noun}{id}"), &format!("{noun}{name}"));
+                }
+                // A member and its node have the same name.
+                message = message.replace(&format!("member {name} (node {name}, "), &format!("member {name} ("));
+            }
+        }
+        message
+    }
+}
+
+/// Splits a member name into the node's name and its ID.
+fn split(name: &str) -> Option<(&str, &str)> {
+    name.rsplit_once('-').filter(|(_, id)| id.len() == ID_DIGITS && id.bytes().all(|byte| byte.is_ascii_hexdigit()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::status::health::tests::leader;
+
+    #[test]
+    fn known_ids_become_the_shortest_unique_name() {
+        let mut reply = leader();
+        (reply.members[1].id, reply.members[1].name) = ("a".repeat(16), "db-b-0000000000000002".into());
+        for (message, expected) in [
+            ("member aaaaaaaaaaaaaaaa (node 0000000000000002, URL) is down", "member db-b (URL) is down"),
+            ("node 0000000000000003 is next", "node etcd-0000000000000003 is next"),
+            ("member bbbbbbbbbbbbbbbb is unknown", "member bbbbbbbbbbbbbbbb is unknown"),
+            ("run `e2d recover --lost aaaaaaaaaaaaaaaa`", "run `e2d recover --lost aaaaaaaaaaaaaaaa`"),
+        ] {
+            assert_eq!(Names::of(&reply).apply(message), expected);
+        }
+    }
+}
