@@ -8,9 +8,10 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 7] {
+pub(crate) fn reasons() -> [String; 8] {
     [
         Code::EtcdCrashLoop.to_string(),
+        Code::PeerCertificateRejected.to_string(),
         CoreCode::SnapshotDamaged.to_string(),
         Code::LifecycleRuleDangerous.to_string(),
         Code::LifecycleRulesUnreadable.to_string(),

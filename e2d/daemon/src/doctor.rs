@@ -1,10 +1,13 @@
 //! Checks that a configuration works on this machine, with a fix for each failure.
 
+mod cluster;
 #[cfg(feature = "ec2")]
 mod ec2;
 mod host;
 mod store;
 
+use crate::admin::AskError;
+use crate::admin::v1::StatusReply;
 use crate::config::Config;
 use e2d_support::error::chain;
 use serde::Serialize;
@@ -68,17 +71,21 @@ fn grant(action: &str) -> String {
     format!("allow {action} for this node's role; `e2d generate iam-policy` prints the whole policy")
 }
 
-/// Runs the checks that apply to `config`.
-pub(crate) async fn run(config: &Config) -> Vec<Check> {
+/// Runs the checks that apply to `config`. `status` is the local daemon's reply.
+pub(crate) async fn run(config: &Config, status: &Result<StatusReply, AskError>) -> Vec<Check> {
     let mut checks = Checks::default();
     host::etcd(&mut checks, config).await;
-    host::keys(&mut checks, config);
+    let certificates = host::keys(&mut checks, config);
     host::fsync(&mut checks, &config.site.data_dir);
     Box::pin(store::run(&mut checks, config)).await;
     #[cfg(feature = "ec2")]
     let discovered = Box::pin(ec2::run(&mut checks, config)).await;
     #[cfg(not(feature = "ec2"))]
     let discovered = Vec::new();
-    host::peers(&mut checks, config, discovered).await;
+    let peers = host::peers(&mut checks, config, discovered).await;
+    if let Some(certificates) = certificates {
+        host::certificates(&mut checks, config, &certificates, peers, status.as_ref().ok());
+    }
+    cluster::run(&mut checks, config, status).await;
     checks.0
 }

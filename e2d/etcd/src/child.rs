@@ -262,6 +262,11 @@ fn explain(home: &Utf8Path, run: RunId, status: Option<process::Status>) -> io::
     Ok(exit.on_a_disk_with(durable::free_bytes(home)?))
 }
 
+/// Returns the log file of the etcd on a data directory.
+pub(crate) fn log_path(data_dir: &Utf8Path) -> Utf8PathBuf {
+    log::current(&datadir::home(data_dir))
+}
+
 /// Returns the error in the log file of a temporary etcd that explains its exit.
 pub(crate) fn logged_error(log: &Utf8Path, status: ExitStatus) -> Option<String> {
     let status = status.code().map(process::Status::Code).or(status.signal().map(process::Status::Signal));

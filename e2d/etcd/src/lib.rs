@@ -8,6 +8,7 @@ pub mod child;
 pub mod client;
 pub mod datadir;
 pub mod durable;
+pub mod handshakes;
 pub mod launch;
 pub mod observe;
 mod output;

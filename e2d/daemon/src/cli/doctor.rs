@@ -4,6 +4,7 @@ use super::RunArgs;
 use super::code::Code;
 use super::exit::Failure;
 use super::output::{Format, json, print};
+use super::rpc;
 use super::snapshot::until_interrupted;
 use crate::config;
 use crate::doctor::{self, Check, Status};
@@ -11,8 +12,8 @@ use clap::Args;
 use std::fmt::Write as _;
 
 pub(super) const HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Run it as \
-    the daemon's user; the daemon need not be running. It writes and removes a probe object in the backup store and a \
-    temporary file on the data disk. Exits with 1 if a check fails.\n\n\
+    the daemon's user, before or after the first start. It writes and removes a probe object in the backup store and a \
+    temporary file on the data disk. Exits with 1 if a check fails, or if this node's cluster is unavailable.\n\n\
     Example:\n  e2d doctor --config /etc/e2d/e2d.toml";
 
 /// Arguments of `doctor`.
@@ -35,7 +36,8 @@ impl DoctorArgs {
     pub fn carry_out(&self) -> Result<(), Failure> {
         let config = self.run.draft()?.settle(config::default_route_address)?;
         until_interrupted(async {
-            let checks = Box::pin(doctor::run(&config)).await;
+            let status = rpc::try_status(&config.site.socket()).await;
+            let checks = Box::pin(doctor::run(&config, &status)).await;
             print(&match self.output {
                 Format::Json => json(&serde_json::json!({ "checks": checks }))?,
                 Format::Table => text(&checks),

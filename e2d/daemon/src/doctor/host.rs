@@ -1,8 +1,10 @@
 //! Checks of this machine: binaries, certificates, disk, and the ports of its peers.
 
 use super::Checks;
+use crate::admin::v1::StatusReply;
 use crate::config::Config;
 use crate::config::address::SeedHost;
+use crate::run::code::Code;
 use crate::run::keys::{Certificates, keyring};
 use crate::status::certificates;
 use camino::Utf8Path;
@@ -13,7 +15,7 @@ use std::collections::BTreeSet;
 use std::io::{self, Write as _};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
-use tokio::net::{TcpStream, lookup_host};
+use tokio::net::{TcpStream, ToSocketAddrs, lookup_host};
 use tokio::time::timeout;
 
 /// etcd's FAQ asks for a WAL fsync p99 below this.
@@ -32,36 +34,60 @@ pub(super) async fn etcd(checks: &mut Checks, config: &Config) {
     }
 }
 
-pub(super) fn keys(checks: &mut Checks, config: &Config) {
+/// Loads the keys. Returns the certificates if they load, to be checked further once the peers are known.
+pub(super) fn keys(checks: &mut Checks, config: &Config) -> Option<Certificates> {
     let network = &config.network;
     let Some(keys) = network.security().keys() else {
         if !network.host().is_loopback() {
             checks.warn("certificates", "TLS is off (--insecure)", "run `e2d pki init` and `e2d pki gencerts`");
         }
-        return;
+        return None;
     };
     let is_new = !config.site.data_dir.join("member").exists();
-    match Certificates::load(keys, network.client().ip(), network.peer().ip(), is_new) {
-        Ok(loaded) => certificates(checks, &loaded),
-        Err(error) => {
-            let fix = error.date_hint(keys);
-            let other = "check the certificates with `e2d pki verify`, and reissue them with `e2d pki gencerts`";
-            checks.fail("certificates", chain(&error), fix.as_deref().unwrap_or(other));
-        }
+    let loaded = Certificates::load(keys, network.client().ip(), network.peer().ip(), is_new);
+    if let Err(error) = &loaded {
+        let fix = error.date_hint(keys);
+        let other = "check the certificates with `e2d pki verify`, and reissue them with `e2d pki gencerts`";
+        checks.fail("certificates", chain(error), fix.as_deref().unwrap_or(other));
     }
     match keyring(Some(keys)) {
         Ok(_) => checks.ok("gossip key", "loaded"),
         Err(error) => checks.fail("gossip key", chain(&*error), "check --ca-key or --gossip-key-file"),
     }
+    loaded.ok()
 }
 
-fn certificates(checks: &mut Checks, loaded: &Certificates) {
+/// Checks that the members accept each other's certificates, and that this node's do not expire soon.
+pub(super) fn certificates(
+    checks: &mut Checks,
+    config: &Config,
+    loaded: &Certificates,
+    mut peers: Vec<SocketAddr>,
+    status: Option<&StatusReply>,
+) {
+    const NAME: &str = "certificates";
+    const REISSUE: &str = "reissue that peer certificate from the cluster's CA with `e2d pki gencerts --hosts`, \
+        listing every address that its node listens on or connects from";
+    peers.extend(
+        status.iter().flat_map(|reply| &reply.peers).filter_map(|peer| peer.address.parse::<SocketAddr>().ok()),
+    );
+    let missing = loaded.missing_source_addresses(config, peers);
+    let degraded = status.iter().flat_map(|reply| &reply.degraded);
+    let rejected = degraded.filter(|condition| condition.reason == Code::PeerCertificateRejected.to_string());
+    let errors: BTreeSet<&str> =
+        rejected.map(|condition| &condition.message).chain(&missing).map(String::as_str).collect();
+    if !errors.is_empty() {
+        // Behind NAT, peers see another source address.
+        let works = errors.len() == missing.len() && status.is_some_and(|reply| reply.serves);
+        let detail = Vec::from_iter(errors).join("; ");
+        return if works { checks.warn(NAME, detail, REISSUE) } else { checks.fail(NAME, detail, REISSUE) };
+    }
     let expiries = loaded.expiries();
     if let Some(problem) = certificates::problems(&expiries, Timestamp::now()).first() {
-        return checks.warn("certificates", &problem.message, &problem.next);
+        return checks.warn(NAME, &problem.message, &problem.next);
     }
     let expiry = expiries.into_iter().min_by_key(|certificate| certificate.not_after_seconds);
-    checks.ok("certificates", format!("valid until {}", expiry.map(|first| first.not_after).unwrap_or_default()));
+    checks.ok(NAME, format!("valid until {}", expiry.map(|first| first.not_after).unwrap_or_default()));
 }
 
 pub(super) fn fsync(checks: &mut Checks, data_dir: &Utf8Path) {
@@ -97,7 +123,8 @@ fn fsync_p99(directory: &Utf8Path) -> io::Result<Duration> {
     Ok(samples.get(samples.len() * 99 / 100).copied().unwrap_or_default())
 }
 
-pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<SocketAddr>) {
+/// Probes the peers' ports, and returns their gossip addresses.
+pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<SocketAddr>) -> Vec<SocketAddr> {
     let network = &config.network;
     let mut peers = BTreeSet::from_iter(discovered);
     for seed in config.cluster.seeds() {
@@ -119,7 +146,7 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
     let ports = |peer: SocketAddr| [peer.port(), network.peer().port(), network.client().port()];
     let probes =
         |peer: SocketAddr| ports(peer).map(|port| (port, tokio::spawn(is_listening(SocketAddr::new(peer.ip(), port)))));
-    let running: Vec<_> = peers.into_iter().map(|peer| (peer, probes(peer))).collect();
+    let running: Vec<_> = peers.iter().map(|peer| (*peer, probes(*peer))).collect();
     for (peer, probes) in running {
         let (mut blocked, mut refused) = (Vec::new(), Vec::new());
         for (port, probe) in probes {
@@ -146,10 +173,11 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
             );
         }
     }
+    peers.into_iter().collect()
 }
 
 /// Returns `None` if the host does not answer.
-async fn is_listening(address: SocketAddr) -> Option<bool> {
+pub(super) async fn is_listening(address: impl ToSocketAddrs) -> Option<bool> {
     match timeout(TIMEOUT, TcpStream::connect(address)).await.ok()? {
         Ok(_) => Some(true),
         Err(error) => (error.kind() == io::ErrorKind::ConnectionRefused).then_some(false),

@@ -27,6 +27,7 @@ pub(crate) enum Code {
     CertificateInvalid,
     CertificateWarning,
     CertificateRenewalFailed,
+    PeerCertificateRejected,
     GossipKeyInvalid,
     GossipPublishFailed,
     BackupKeyInvalid,

@@ -3,6 +3,7 @@
 //! An invalid file is fatal at startup. On reload it is logged and the previous one stays in use, so a partial renewal
 //! causes no outage. etcd rereads its own certificates at every handshake.
 
+mod peers;
 mod renewal;
 
 pub(super) use renewal::{reissue_future_certificates, watch_files};
@@ -39,6 +40,8 @@ pub(crate) struct Certificates {
     server: Arc<Live>,
     peer: Arc<Live>,
     expiries: RwLock<Vec<Certificate>>,
+    /// The certificate errors between members in etcd's log.
+    rejections: RwLock<Vec<String>>,
 }
 
 fn files(keys: &Keys, pair: &KeyPair) -> IdentityFiles {
@@ -138,7 +141,14 @@ impl Certificates {
         let hosts = [(client_ip, false), (peer_ip, is_new)];
         let server = Live::new(load(keys, SERVER, &keys.server, hosts[0])?);
         let peer = Live::new(load(keys, PEER, &keys.peer, hosts[1])?);
-        let all = Self { keys: keys.clone(), hosts, server, peer, expiries: RwLock::default() };
+        let all = Self {
+            keys: keys.clone(),
+            hosts,
+            server,
+            peer,
+            expiries: RwLock::default(),
+            rejections: RwLock::default(),
+        };
         all.update_expiries();
         Ok(all)
     }
@@ -183,6 +193,11 @@ impl Certificates {
     /// Returns the validity of the server and peer certificates, and of the CA file.
     pub(crate) fn expiries(&self) -> Vec<Certificate> {
         self.expiries.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Describes the certificate errors between members that etcd keeps logging.
+    pub(crate) fn rejections(&self) -> Vec<String> {
+        self.rejections.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Returns whether the certificates in use have the dates of those in the files.

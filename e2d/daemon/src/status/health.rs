@@ -79,9 +79,13 @@ pub(crate) fn assess(reply: &StatusReply, now: Timestamp) -> Health {
 pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
     let mut found: Vec<Health> = daemon(reply).into_iter().chain(alarms(reply)).chain(outage(reply)).collect();
     found.extend(reply.waiting.iter().filter(|wait| is(wait, HARMFUL_WAITS)).map(|wait| of(DEGRADED, wait, reply)));
+    // A rejected certificate comes before the unhealthy member that it explains.
+    let (rejected, degraded): (Vec<_>, Vec<_>) =
+        reply.degraded.iter().partition(|condition| is(condition, &[Run::PeerCertificateRejected]));
+    found.extend(rejected.into_iter().map(|condition| of(DEGRADED, condition, reply)));
     found.extend(membership(reply));
     found.extend(reply.store.iter().flat_map(backups));
-    found.extend(reply.degraded.iter().map(|condition| of(DEGRADED, condition, reply)));
+    found.extend(degraded.into_iter().map(|condition| of(DEGRADED, condition, reply)));
     for failure in reply.failures.iter().filter(|failure| failure.retrying && failure.count >= PERSISTENT_FAILURES) {
         let message = format!("{} consecutive failures; last error: {}", failure.count, failure.message);
         found.push(health(DEGRADED, &failure.reason, message, WHY));
@@ -169,8 +173,10 @@ fn outage(reply: &StatusReply) -> Option<Health> {
         let lost = || health(UNAVAILABLE, Core::QuorumLost, message, "e2d status  # on a member");
         return (serving_peers(reply) == 0).then(lost);
     }
-    let crash_loop = reply.degraded.iter().find(|condition| is(condition, &[Run::EtcdCrashLoop]));
-    if let Some(cause) = crash_loop.or(reply.waiting.first()) {
+    let degraded = |code: Run| reply.degraded.iter().find(|condition| is(condition, &[code]));
+    // A joining member that its peers reject crash-loops.
+    let rejected = degraded(Run::PeerCertificateRejected).filter(|_| !full_disk::is_cause(reply));
+    if let Some(cause) = rejected.or(degraded(Run::EtcdCrashLoop)).or(reply.waiting.first()) {
         return Some(of(UNAVAILABLE, cause, reply));
     }
     // No coded wait: an action is in progress, or the daemon predates reason codes.
@@ -262,6 +268,7 @@ fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
         (core(&[Core::StoreUnreachable, Core::StoreAccessDenied, Core::StoreInvalid, Core::StoreNotShared]), DOCTOR),
         (run(&[Run::LifecycleRuleDangerous, Run::LifecycleRulesUnreadable]), DOCTOR),
         (run(&[Run::DiscoveryFailed, Run::LifecycleHookFailed]), DOCTOR),
+        (run(&[Run::PeerCertificateRejected]), "e2d doctor  # on each node, with the daemon's --config or flags"),
         (run(&[Run::DataDiskMissing]), "lsblk"),
         (run(&[Run::EtcdCrashLoop]) || is(condition, &[Code::DaemonStalled]), LOG),
         (is(condition, &[Code::SocketAccessDenied]), "sudo e2d status"),

@@ -116,10 +116,10 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
         let data_dir = &daemon.config.site.data_dir;
         reply.advice.insert(0, full_disk::advice(camino::absolute_utf8(data_dir).as_ref().unwrap_or(data_dir)));
     }
-    if !reply.waits.is_empty() {
+    if !reply.waits.is_empty() || !reply.degraded.is_empty() {
         let names = Names::of(&reply).with(world.lineage());
-        let waiting = reply.waiting.iter_mut().map(|wait| &mut wait.message);
-        for message in waiting.chain(&mut reply.waits).chain(&mut reply.advice) {
+        let conditions = reply.waiting.iter_mut().chain(&mut reply.degraded).map(|condition| &mut condition.message);
+        for message in conditions.chain(&mut reply.waits).chain(&mut reply.advice) {
             *message = names.apply(message);
         }
     }

@@ -104,6 +104,10 @@ remedies! { of_runtime, crate::run::code::Code;
     EtcdCrashLoop => Command(Recover, "fix the error in the message or in e2d/etcd.log; e2d keeps restarting etcd"),
     LifecycleRuleDangerous LifecycleRulesUnreadable DiscoveryFailed LifecycleHookFailed =>
         External("fix the access or configuration problem that `e2d doctor` reports"),
+    PeerCertificateRejected => External(
+        "reissue that peer certificate from the cluster's CA with `e2d pki gencerts --hosts`, listing every address \
+         that its node listens on or connects from; no restart is needed"
+    ),
     DataDiskMissing => External("mount the data disk"),
     StateFileUnreadable => External("fix the disk or its permissions, or upgrade e2d"),
     InternalError ReexecFailed ListenFailed DataDirLocked EtcdBinaryUnusable EtcdArgRejected EtcdAdoptionFailed

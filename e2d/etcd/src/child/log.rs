@@ -92,7 +92,7 @@ fn marker(run: RunId) -> String {
     format!(r#"{{"level":"info","caller":"e2d","msg":"starting etcd","run":"{run}"}}"#)
 }
 
-fn current(home: &Utf8Path) -> Utf8PathBuf {
+pub(super) fn current(home: &Utf8Path) -> Utf8PathBuf {
     home.join("etcd.log")
 }
 

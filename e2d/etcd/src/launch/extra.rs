@@ -143,6 +143,12 @@ impl Extra {
         Ok(())
     }
 
+    /// Returns whether etcd accepts a peer whose certificate has no SAN for its source address.
+    #[must_use]
+    pub fn skips_peer_san_check(&self) -> bool {
+        self.flags.iter().any(|(name, value)| name.ends_with("peer-skip-client-san-verification") && value != "false")
+    }
+
     pub(super) fn contains(&self, flag: &str) -> bool {
         self.flags.contains_key(flag)
     }

@@ -3,18 +3,20 @@
 //! Expiry is checked hourly instead of with a timer, because the system clock can jump. A certificate that is not yet
 //! valid was issued while the clock was ahead. It locks out every client, so it is reissued at once.
 
+use super::peers::Rejections;
 use super::{Certificates, validities};
 use crate::config::Keys;
 use crate::run::code::Code;
 use crate::run::context::Context;
 use crate::run::event::Event;
 use camino::Utf8PathBuf;
+use e2d_etcd::handshakes::HandshakeLog;
 use e2d_pki::AuthorityFiles;
 use e2d_pki::renew::{self, Issuer, State};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::os::unix::fs::MetadataExt;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 
@@ -35,12 +37,14 @@ struct Watcher {
     renewed: Option<Instant>,
     /// When reissuing was last tried, while a certificate is not yet valid.
     reissued: Option<Instant>,
+    rejections: Rejections,
 }
 
-/// Watches the files until the reconciler exits. Returns immediately without TLS.
+/// Watches the files, and etcd's log for rejected certificates, until the reconciler exits. Returns immediately without TLS.
 pub(in crate::run) async fn watch_files(context: Arc<Context>, events: mpsc::Sender<Event>) {
     let Some(used) = context.certificates.as_ref().map(stamps) else { return };
-    let mut watcher = Watcher { context, used, last: used, renewed: None, reissued: None };
+    let rejections = Rejections::new(HandshakeLog::follow(&context.data_dir));
+    let mut watcher = Watcher { context, used, last: used, renewed: None, reissued: None, rejections };
     while !events.is_closed() {
         // File I/O and key generation can block.
         let Ok(next) = tokio::task::spawn_blocking(move || watcher.poll()).await else { return };
@@ -74,6 +78,8 @@ impl Watcher {
             self.used = now;
         }
         self.last = now;
+        let rejections = self.rejections.poll();
+        *certificates.rejections.write().unwrap_or_else(PoisonError::into_inner) = rejections;
         self
     }
 }

@@ -7,7 +7,7 @@ use crate::run::keys::Certificates;
 use crate::status::live;
 use e2d_core::action::{Action, Kind};
 use e2d_core::code::Code as CoreCode;
-use e2d_core::observe::{Failure, Policy};
+use e2d_core::observe::{Failure, Policy, Process};
 use e2d_core::plan::{Verdict, resync};
 use e2d_core::reason::Reason;
 use e2d_core::report::Report;
@@ -20,6 +20,8 @@ use tokio::time::Instant;
 
 /// A peer that goes down this soon after its last message left gracefully, so no failure was detected.
 const GRACEFUL_LEAVE: Duration = Duration::from_millis(500);
+/// How long a running etcd may fail to serve before this node's source addresses are checked.
+const SOURCE_CHECK_AFTER: Duration = Duration::from_secs(10);
 
 /// What the admin API and the metrics endpoint report, and the state needed to compute it.
 pub(super) struct Metrics {
@@ -130,6 +132,26 @@ impl Reconciler {
             _ => None,
         });
         self.context.degraded.set(CoreCode::SnapshotDamaged, damaged);
+        self.context.degraded.set(Code::PeerCertificateRejected, self.certificate_rejections());
+    }
+
+    /// Describes why members reject each other's certificates.
+    fn certificate_rejections(&self) -> Vec<String> {
+        let (Some(certificates), world) = (&self.context.certificates, &self.world) else { return Vec::new() };
+        // NAT can hide a wrong source address, so report one only while etcd fails to serve.
+        let is_failing = match world.etcd.process {
+            Process::Running { since, .. } => {
+                world.now.since(self.metrics.served_at.unwrap_or(since).max(since)) >= SOURCE_CHECK_AFTER
+            }
+            _ => world.failures.get(&Kind::Start).is_some_and(|failure| is_crash_loop(failure, self.metrics.served_at)),
+        };
+        let mut messages = Vec::new();
+        if is_failing {
+            let peers = world.visible().map(|(_, peer)| peer.addr);
+            messages = certificates.missing_source_addresses(&self.context.config, peers);
+        }
+        messages.extend(certificates.rejections());
+        messages
     }
 
     /// Publishes the current status to the admin API and the metrics endpoint.

@@ -1,0 +1,82 @@
+//! Checks that the cluster is available through this node.
+
+use super::Checks;
+use super::host::is_listening;
+use crate::admin::AskError;
+use crate::admin::v1::{Health, StatusReply};
+use crate::config::Config;
+use crate::disk::files::{self, Files};
+use crate::status::{fix, health};
+use e2d_core::lineage::Recorded;
+use e2d_core::quorum;
+use e2d_etcd::launch::Url;
+use e2d_etcd::{child, datadir};
+use e2d_support::error::chain;
+use jiff::Timestamp;
+use std::io::ErrorKind;
+
+const NAME: &str = "cluster";
+const START: &str = "start e2d on this node, for example with `systemctl start e2d`";
+
+pub(super) async fn run(checks: &mut Checks, config: &Config, status: &Result<StatusReply, AskError>) {
+    match status {
+        Ok(reply) => running(checks, reply),
+        Err(AskError::Down { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
+            checks.warn(
+                NAME,
+                "not checked: permission denied on the daemon's socket",
+                "run this command as the daemon's user",
+            );
+        }
+        Err(AskError::Down { .. }) => stopped(checks, config).await,
+        Err(error) => {
+            checks.fail(NAME, format!("the daemon does not respond: {}", chain(error)), "check `journalctl -u e2d`");
+        }
+    }
+}
+
+fn running(checks: &mut Checks, reply: &StatusReply) {
+    let Health { state, reason, message, next } = health::assess(reply, Timestamp::now());
+    if state == health::HEALTHY {
+        return checks.ok(NAME, message);
+    }
+    let detail = format!("{state}: {reason}: {message}");
+    let fix = match fix::list(reply, Timestamp::now()).into_iter().find(|fix| fix.reason == reason) {
+        Some(fix) if fix.command.is_empty() => fix.message,
+        // A fix with a command can discard data, so it needs the context that the status gives.
+        _ if next.is_empty() || next.starts_with("e2d doctor") => "see `e2d status`".to_owned(),
+        _ => format!("see `e2d status`; next: {next}"),
+    };
+    if state == health::DEGRADED {
+        checks.warn(NAME, detail, &fix);
+    } else {
+        checks.fail(NAME, detail, &fix);
+    }
+}
+
+/// Without a daemon, fails only if this node is a member and the other members cannot have quorum without it.
+async fn stopped(checks: &mut Checks, config: &Config) {
+    let data_dir = &config.site.data_dir;
+    let Files { state, recall, .. } = match files::load(&datadir::home(data_dir)) {
+        Ok(files) => files,
+        Err(error) => {
+            return checks.fail(NAME, chain(&error), "run this command as the daemon's user, and check the disk");
+        }
+    };
+    let Some(place) = state.place else { return checks.ok(NAME, "e2d has not joined a cluster on this machine yet") };
+    let is_running = camino::absolute_utf8(data_dir).is_ok_and(|path| matches!(child::user_of(&path), Ok(Some(_))));
+    let voters: Vec<&Recorded> = recall.last_members().iter().filter(|member| !member.learner).collect();
+    let others = voters.iter().filter(|member| member.member != place.member);
+    let addresses = others.filter_map(|member| Some(member.peer_url.parse::<Url>().ok()?.authority().to_owned()));
+    let probes: Vec<_> = addresses.map(|address| tokio::spawn(is_listening(address))).collect();
+    let (mut up, total) = (usize::from(is_running), voters.len().max(1));
+    for probe in probes {
+        up += usize::from(matches!(probe.await, Ok(Some(true))));
+    }
+    let detail = format!("e2d is not running on this node, and etcd is running on {up} of {total} members");
+    if quorum::reached(up, total) {
+        checks.warn(NAME, detail, START);
+    } else {
+        checks.fail(NAME, format!("unavailable: {detail}"), START);
+    }
+}
