@@ -21,6 +21,8 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 /// The variables, in the order in which they are printed.
 type Variables = Vec<(&'static str, String)>;
 
+/// The API version variable. etcdctl 3.4 and later default to version 3, and 3.6 warns if it is set.
+const API: &str = "ETCDCTL_API";
 /// The TLS variables of etcdctl.
 const TLS: [&str; 3] = ["ETCDCTL_CACERT", "ETCDCTL_CERT", "ETCDCTL_KEY"];
 
@@ -111,7 +113,7 @@ fn own(reach: &Reach) -> String {
 }
 
 fn variables(endpoints: &[String], reach: &Reach) -> Result<Variables, EnvError> {
-    let mut variables = vec![("ETCDCTL_API", "3".to_owned()), ("ETCDCTL_ENDPOINTS", endpoints.join(","))];
+    let mut variables = vec![(API, "3".to_owned()), ("ETCDCTL_ENDPOINTS", endpoints.join(","))];
     if endpoints.iter().any(|endpoint| endpoint.starts_with("https:")) {
         let (authority, server) =
             reach.authority.as_ref().zip(reach.server.as_ref()).ok_or(EnvError::NoCertificates)?;
@@ -129,10 +131,10 @@ fn of_client(server_cert: &Utf8Path) -> Option<(Utf8PathBuf, Utf8PathBuf)> {
     (pair.0.is_file() && pair.1.is_file()).then_some(pair)
 }
 
-/// Renders POSIX shell commands. Unsets TLS variables left over from another cluster.
+/// Renders POSIX shell commands. Unsets the API version, and TLS variables left over from another cluster.
 fn for_shell(variables: &Variables) -> Result<String, EnvError> {
-    let mut text = String::new();
-    for (name, value) in variables {
+    let mut text = format!("unset {API}\n");
+    for (name, value) in variables.iter().filter(|(name, _)| *name != API) {
         let value = shlex::try_quote(value).map_err(|_| EnvError::NotForAShell(value.clone()))?;
         let _ = writeln!(text, "export {name}={value}");
     }
@@ -214,7 +216,7 @@ mod tests {
             assert!(seen.lines().any(|line| line == format!("ETCDCTL_{name}={value}")), "{seen}");
         }
         let plain = for_shell(&vec![("ETCDCTL_API", "3".into())]).unwrap();
-        assert_eq!(plain, "export ETCDCTL_API=3\nunset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY\n");
+        assert_eq!(plain, "unset ETCDCTL_API\nunset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY\n");
     }
 
     #[test]

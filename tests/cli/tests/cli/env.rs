@@ -4,7 +4,7 @@ use crate::scratch;
 use e2d_tests_cli::Run;
 use std::fs;
 
-const PLAIN: &str = "export ETCDCTL_API=3\nexport ETCDCTL_ENDPOINTS=http://127.0.0.1:2379\n\
+const PLAIN: &str = "unset ETCDCTL_API\nexport ETCDCTL_ENDPOINTS=http://127.0.0.1:2379\n\
     unset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY\n";
 
 #[test]

@@ -62,15 +62,17 @@ pub struct GencertsArgs {
 /// Arguments of `pki issue`.
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Safe to repeat: a valid existing certificate is kept. Renew it with `e2d pki renew`.\n\n\
-    Example:\n  e2d pki issue monitoring --common-name prometheus --organization operators")]
+    With authentication enabled, etcd's HTTP gateway accepts only client certificates without a common name.\n\n\
+    Examples:\n  e2d pki issue monitoring --common-name prometheus --organization operators\n  \
+    e2d pki issue gateway-client")]
 pub struct IssueArgs {
     /// Base name of the output files, NAME.crt and NAME.key
     #[arg(value_name = "NAME", value_parser = file_name)]
     pub name: String,
-    /// Subject common name (CN); the user name in Kubernetes
-    #[arg(long, value_name = "TEXT")]
+    /// Subject common name (CN); the user name in etcd and Kubernetes [default: none]
+    #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     pub common_name: String,
-    /// Subject organization (O); the group in Kubernetes
+    /// Subject organization (O); the group in Kubernetes [default: etcd if there is no common name, otherwise none]
     #[arg(long, value_name = "TEXT")]
     pub organization: Option<String>,
     /// Issue a server certificate with these IP and DNS SANs plus loopback, instead of a client certificate
@@ -159,10 +161,11 @@ impl GencertsArgs {
 
 impl IssueArgs {
     pub(super) fn carry_out(&self, now: Timestamp) -> Result<(), Failure> {
-        let subject = Name::new(&self.common_name);
-        let subject = match &self.organization {
-            Some(organization) => subject.with(Attribute::Organization, organization),
-            None => subject,
+        let subject = match (self.common_name.as_str(), self.organization.as_deref()) {
+            // A certificate without SANs must have a subject (RFC 5280, section 4.1.2.6).
+            ("", organization) => Name::default().with(Attribute::Organization, organization.unwrap_or("etcd")),
+            (name, Some(organization)) => Name::new(name).with(Attribute::Organization, organization),
+            (name, None) => Name::new(name),
         };
         let usage = match (&self.hosts, self.client) {
             (None, _) => Usage::Client,
