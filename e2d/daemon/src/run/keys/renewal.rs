@@ -1,7 +1,8 @@
 //! Reloads certificates when their files change, and renews them automatically if the CA key is configured.
 //!
 //! Expiry is checked hourly instead of with a timer, because the system clock can jump. A certificate that is not yet
-//! valid was issued while the clock was ahead. It locks out every client, so it is reissued at once.
+//! valid was issued while the clock was ahead. It locks out every client, so it is reissued at once, as is one that
+//! a step of the clock has expired.
 
 use super::peers::Rejections;
 use super::{Certificates, validities};
@@ -26,6 +27,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 const RENEW_INTERVAL: Duration = Duration::from_hours(1);
 /// How often reissuing a certificate that is not yet valid is retried.
 const REISSUE_INTERVAL: Duration = Duration::from_mins(1);
+/// The time between two polls above which the clock was stepped.
+const CLOCK_STEP_SECONDS: i64 = 60;
 
 /// The inode, mtime and size of each file.
 type Stamps = [Option<(u64, i64, i64, u64)>; 5];
@@ -37,14 +40,18 @@ struct Watcher {
     renewed: Option<Instant>,
     /// When reissuing was last tried, while a certificate is not yet valid.
     reissued: Option<Instant>,
+    /// The Unix time of the last poll.
+    polled: i64,
     rejections: Rejections,
 }
 
-/// Watches the files, and etcd's log for rejected certificates, until the reconciler exits. Returns immediately without TLS.
+/// Watches the files, and etcd's log for rejected certificates, until the reconciler exits. Returns immediately
+/// without TLS.
 pub(in crate::run) async fn watch_files(context: Arc<Context>, events: mpsc::Sender<Event>) {
     let Some(used) = context.certificates.as_ref().map(stamps) else { return };
     let rejections = Rejections::new(HandshakeLog::follow(&context.data_dir));
-    let mut watcher = Watcher { context, used, last: used, renewed: None, reissued: None, rejections };
+    let polled = Timestamp::now().as_second();
+    let mut watcher = Watcher { context, used, last: used, renewed: None, reissued: None, polled, rejections };
     while !events.is_closed() {
         // File I/O and key generation can block.
         let Ok(next) = tokio::task::spawn_blocking(move || watcher.poll()).await else { return };
@@ -60,13 +67,16 @@ impl Watcher {
     fn poll(mut self) -> Self {
         let Some(certificates) = &self.context.certificates else { return self };
         let second = Timestamp::now().as_second();
-        let is_early = certificates.expiries().iter().any(|certificate| second < certificate.not_before_seconds);
-        let reissues = is_early && self.reissued.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
-        if reissues || self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL) {
+        let has_stepped = second - std::mem::replace(&mut self.polled, second) > CLOCK_STEP_SECONDS;
+        let dates = certificates.expiries();
+        let is_early = dates.iter().any(|certificate| second < certificate.not_before_seconds);
+        let is_overtaken = has_stepped && dates.iter().any(|certificate| second > certificate.not_after_seconds);
+        let should_reissue = is_early && self.reissued.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
+        if should_reissue || is_overtaken || self.renewed.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL) {
             renew(&certificates.keys);
             self.renewed = Some(Instant::now());
         }
-        if reissues {
+        if should_reissue {
             self.reissued = Some(Instant::now());
         }
         // A file that was refused as not yet valid becomes valid without changing.
