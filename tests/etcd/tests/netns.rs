@@ -10,6 +10,8 @@ mod bucket;
 mod cloud;
 #[path = "netns/data.rs"]
 mod data;
+#[path = "netns/diagnosis.rs"]
+mod diagnosis;
 #[path = "netns/endings.rs"]
 mod endings;
 #[path = "netns/faults.rs"]

@@ -303,6 +303,14 @@ fn a_lone_survivor_names_the_lost_and_the_way_out() -> Result<()> {
     cluster.until(0, "the lost to be named", |status| advised(status, &words))?;
     let shown = cluster.health(0, "unavailable: QuorumLost")?;
     ensure!(shown.contains("\nadvice ") && shown.contains("\nNext: e2d recover "), "{shown}");
+    let status = cluster.status(0)?;
+    for peer in status["peers"].as_array().into_iter().flatten() {
+        let name = format!("member {} (http://", peer["name"].as_str().unwrap_or_default());
+        ensure!(advised(&status, &[&name]), "{name} is not in {}", status["advice"]);
+    }
+    let doctor = cluster.shell(0, &cluster.path(""), "e2d doctor")?;
+    let report = String::from_utf8(doctor.stdout)?;
+    ensure!(doctor.status.code() == Some(1) && report.contains("FAIL  cluster: unavailable: QuorumLost"), "{report}");
     ensure!(
         shown.lines().all(|line| line.len() <= 120 || line.contains("file://") || line.starts_with("  e2d ")),
         "{shown}"

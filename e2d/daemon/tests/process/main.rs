@@ -1,13 +1,16 @@
 //! End-to-end tests of the `e2d` binary with real etcd servers, each node on its own loopback address.
 
 mod auth;
+mod certificates;
 mod changes;
+mod clocks;
 mod conventions;
 mod damage;
 mod deaths;
 mod disks;
 mod doors;
 mod drills;
+mod examples;
 mod fixes;
 mod folders;
 mod imports;

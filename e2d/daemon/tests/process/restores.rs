@@ -79,3 +79,40 @@ fn a_cluster_goes_back_to_a_revision_and_forth() -> Result<()> {
     let gate = calm().allow("quarantined etcd data", "what the cluster held is kept on the disk as well");
     cluster.passed(&gate)
 }
+
+#[test]
+fn a_copy_loses_nothing_and_says_how_to_run_it() -> Result<()> {
+    let mut cluster = Cluster::new("copy", EtcdVersion::V3_6, 1)?;
+    cluster.serve()?;
+    cluster.backed_up(0, 1)?;
+    cluster.etcdctl(0, &["put", "key", "value"])?;
+    cluster.backed_up(0, 2)?;
+    let has_key = |cluster: &Cluster| -> Result<()> {
+        cluster.health(0, "healthy")?;
+        ensure!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?.trim() == "value");
+        Ok(())
+    };
+    let preview = cluster.sh(0, "e2d restore --into copy --yes")?;
+    let labels: Vec<&str> = preview.lines().filter_map(|line| line.split(' ').next()).collect();
+    ensure!(labels.contains(&"omits") && !labels.contains(&"lost"), "{preview}");
+
+    // The node's own directory is refused, also through a relative path, and the hint works.
+    cluster.stop(0)?;
+    fs_err::remove_dir_all(cluster.data_dir(0))?;
+    let refused = cluster.shell(0, &cluster.path("store"), "e2d restore --into ../n0 --yes")?;
+    let error = String::from_utf8(refused.stderr)?;
+    ensure!(refused.status.code() == Some(1) && error.contains("RestoreIntoDataDir"), "{error}");
+    cluster.serve()?;
+    has_key(&cluster)?;
+
+    // With a new backup store, e2d runs on the copy.
+    cluster.stop(0)?;
+    fs_err::remove_dir_all(cluster.data_dir(0))?;
+    fs_err::create_dir(cluster.path("new"))?;
+    cluster.keep_backups_in(&format!("file://{}/", cluster.path("new")));
+    cluster.sh(0, "e2d restore --snapshot-url file://$PWD/store/ --into $E2D_DATA_DIR --yes")?;
+    cluster.serve()?;
+    cluster.backed_up(0, 2)?;
+    has_key(&cluster)?;
+    cluster.passed(&calm())
+}

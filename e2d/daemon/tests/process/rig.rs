@@ -2,7 +2,7 @@
 
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, Proxy, S3Server, Scratch, Signal, wait_for};
+use e2d_testkit::{Clock, EtcdVersion, LogGate, Parts, Process, Proxy, S3Server, Scratch, Signal, wait_for};
 use serde_json::Value;
 use std::net::Ipv4Addr;
 use std::process::{Command, Output};
@@ -102,6 +102,47 @@ impl Cluster {
     /// Gives every node a variable from its next start on.
     pub(crate) fn set(&mut self, name: &str, value: &str) {
         self.variables.push((name.to_owned(), value.to_owned()));
+    }
+
+    /// Returns a path in the test's directory.
+    pub(crate) fn path(&self, name: &str) -> Utf8PathBuf {
+        self.folder.join(name)
+    }
+
+    /// Gives every e2d a wall clock that the test can set, from its next start.
+    pub(crate) fn clock(&mut self) -> Result<Clock> {
+        let clock = Clock::open(&self.folder, "clock")?;
+        for (name, value) in clock.environment() {
+            self.set(name, value);
+        }
+        Ok(clock)
+    }
+
+    /// Runs a shell command in `directory`, with e2d and etcd's tools in `PATH` and a node's configuration in the
+    /// environment.
+    pub(crate) fn shell(&self, n: usize, directory: &Utf8Path, command: &str) -> Result<Output> {
+        let binary = Utf8Path::new(env!("CARGO_BIN_EXE_e2d")).parent().context("the binary has no directory")?;
+        let mut shell = Command::new("/bin/sh");
+        shell.args(["-c", command]).current_dir(directory).env_clear().envs(self.variables.iter().cloned());
+        shell.env("PATH", format!("{binary}:{}:/usr/bin:/bin", self.etcd)).env("AWS_EC2_METADATA_DISABLED", "true");
+        shell.env("E2D_HOST", self.address(n).to_string()).env("E2D_SNAPSHOT_URL", &self.store);
+        Ok(shell.env("E2D_DATA_DIR", self.data_dir(n)).output()?)
+    }
+
+    /// Runs a shell command that must succeed in the test's directory, and returns its stdout.
+    pub(crate) fn sh(&self, n: usize, command: &str) -> Result<String> {
+        let Output { status, stdout, stderr } = self.shell(n, &self.folder, command)?;
+        let stdout = String::from_utf8(stdout)?;
+        ensure!(status.success(), "{command}: {status}\n{stdout}{}", String::from_utf8_lossy(&stderr));
+        Ok(stdout)
+    }
+
+    /// Waits until a node's backups reach `revision`.
+    pub(crate) fn backed_up(&self, n: usize, revision: i64) -> Result<()> {
+        let is_complete = |status: &Value| {
+            status["store"]["verified"] != 0 && status["store"]["reaches_revision"].as_i64() >= Some(revision)
+        };
+        self.until(n, "the backup", is_complete).map(drop)
     }
 
     /// Starts a node with further arguments.

@@ -1,0 +1,82 @@
+//! Backups on a node whose clock was wrong for a while.
+
+use crate::orders::calm;
+use crate::rig::{Cluster, PATIENCE};
+use anyhow::{Result, ensure};
+use e2d_testkit::{EtcdVersion, wait_for};
+use jiff::Timestamp;
+use serde_json::Value;
+use std::time::Duration;
+
+const HOUR: i64 = 3600;
+
+fn put(cluster: &Cluster, value: &str, revision: i64) -> Result<()> {
+    cluster.etcdctl(0, &["put", "state", value])?;
+    cluster.backed_up(0, revision)
+}
+
+/// Returns a time that is after the last delta and before the next, whose timestamps are rounded up to a second.
+fn between_writes() -> String {
+    std::thread::sleep(Duration::from_millis(1100));
+    Timestamp::now().to_string()
+}
+
+#[test]
+fn a_restore_after_a_clock_step_has_the_right_data_or_is_refused() -> Result<()> {
+    let mut cluster = Cluster::new("clock-restore", EtcdVersion::V3_6, 1)?;
+    let clock = cluster.clock()?;
+    cluster.serve()?;
+    cluster.backed_up(0, 1)?;
+    put(&cluster, "first", 2)?;
+    cluster.stop(0)?;
+    clock.set(2 * HOUR)?;
+    cluster.serve()?;
+    put(&cluster, "ahead", 3)?;
+    let during = between_writes();
+    let copy = cluster.path("copy");
+    let refusal = |cluster: &Cluster| -> Result<()> {
+        let error = cluster.refuses(0, 1, &["restore", "--at", &during, "--into", copy.as_str(), "--yes"])?;
+        for part in ["RestoreTimeAmbiguous", "set back by at least 1 h 59 min", "from 2 to 3"] {
+            ensure!(error.contains(part) && !copy.exists(), "{error}");
+        }
+        Ok(())
+    };
+    refusal(&cluster)?;
+
+    clock.set(0)?;
+    put(&cluster, "good", 4)?;
+    let after = between_writes();
+    put(&cluster, "spoilt", 5)?;
+    refusal(&cluster)?;
+    cluster.say(0, &["restore", "--at", &after, "--cluster", "--yes"])?;
+    cluster.serves(0)?;
+    assert_eq!(cluster.etcdctl(0, &["get", "state", "--print-value-only"])?.trim(), "good");
+    cluster.passed(&calm().allow("quarantined etcd data", "a restore quarantines the data"))
+}
+
+/// S14
+#[test]
+fn a_clock_that_jumps_ahead_expires_no_backup() -> Result<()> {
+    let mut cluster = Cluster::new("clock-retention", EtcdVersion::V3_6, 1)?;
+    let clock = cluster.clock()?;
+    cluster.start_with(0, &["--snapshot-interval", "1s"])?;
+    cluster.serves(0)?;
+    for revision in 2..=6 {
+        cluster.etcdctl(0, &["put", "state", "any"])?;
+        cluster.until(0, "a snapshot", |status| status["store"]["newest_revision"] == revision)?;
+    }
+    let snapshots =
+        || -> Result<Value> { Ok(serde_json::from_str(&cluster.say(0, &["snapshot", "list", "-o", "json"])?)?) };
+    let before = snapshots()?;
+    clock.set(2 * 365 * 24 * HOUR)?;
+    ensure!(cluster.sh(0, "e2d snapshot prune --dry-run")?.contains("would delete  archives/"), "they look expired");
+    let runs = || Ok::<_, anyhow::Error>(cluster.log(0)?.matches(r#""decision":"prune""#).count());
+    // The second run starts after the first has finished.
+    let wanted = runs()? + 2;
+    wait_for(PATIENCE, "pruning", || -> Result<()> {
+        ensure!(runs()? >= wanted);
+        Ok(())
+    })?;
+    assert_eq!(snapshots()?, before);
+    cluster.passed(&calm())
+}

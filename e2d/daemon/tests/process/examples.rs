@@ -1,0 +1,107 @@
+//! Runs the examples in the help of every command against a single node.
+
+use crate::orders::calm;
+use crate::rig::Cluster;
+use anyhow::{Context as _, Result, ensure};
+use clap::CommandFactory as _;
+use e2d_testkit::EtcdVersion;
+
+/// Examples that are only parsed, by a part of their text.
+const NOT_RUN: &[&str] = &[
+    // They run until they are interrupted.
+    "--watch",
+    "e2d ui ",
+    "e2d run",
+    // They need other machines or an outage. The tests of those commands run them.
+    "ssh ",
+    "e2d members remove ",
+    "e2d recover",
+    "e2d step-down",
+    "e2d resize ",
+    "e2d drain ",
+    "e2d upgrade --abort",
+    // They need the files of Go e2d or of a Kubernetes controller, or encrypted backups.
+    "--old-ca-key",
+    "e2d pki backup ",
+    "e2d pki restore ",
+    "e2d snapshot rewrap ",
+];
+
+/// Lists each command's name and examples.
+fn examples(command: &clap::Command, name: &str) -> Vec<(String, Vec<String>)> {
+    let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+    let lines = help.lines().skip_while(|line| !line.starts_with("Example")).filter_map(|line| line.strip_prefix("  "));
+    let inner = command.get_subcommands().flat_map(|inner| examples(inner, &format!("{name}-{}", inner.get_name())));
+    [(name.to_owned(), lines.map(str::to_owned).collect())].into_iter().chain(inner).collect()
+}
+
+fn parse(example: &str) -> Result<()> {
+    let words = shlex::split(example).context("invalid quoting")?;
+    let arguments = words.into_iter().skip_while(|word| word != "e2d").take_while(|word| word != ">");
+    ensure!(e2d::cli::parse(arguments.map(Into::into)).is_ok(), "{example}");
+    Ok(())
+}
+
+#[test]
+fn help_examples_work_as_printed() -> Result<()> {
+    let mut cluster = Cluster::new("examples", EtcdVersion::V3_6, 1)?;
+    // The first snapshot must be old enough for the examples with a relative time.
+    let clock = cluster.clock()?;
+    clock.set(-3 * 3600)?;
+    cluster.serve()?;
+    cluster.backed_up(0, 1)?;
+    clock.set(0)?;
+    cluster.sh(
+        0,
+        r#"mkdir -p root/tmp root/etc/e2d root/etc/bash_completion.d root/etc/kubernetes/etcd/pki backups/go-e2d backups/new &&
+        echo "snapshot-url = 's3://backups/prod/'" > root/etc/e2d/e2d.toml &&
+        cd root/etc/kubernetes/etcd/pki && e2d pki init --key-type ecdsa && e2d pki gencerts --key-type ecdsa --hosts 10.0.0.1"#,
+    )?;
+    let (mut failures, mut count) = (Vec::new(), 0);
+    for (name, examples) in examples(&e2d::cli::Cli::command(), "e2d") {
+        let directory = cluster.path(&name);
+        fs_err::create_dir(&directory)?;
+        let setup = match name.as_str() {
+            "e2d-pki-gencerts" | "e2d-pki-issue" => "cp ../root/etc/kubernetes/etcd/pki/ca.* .",
+            "e2d-pki-rotate" => "cp -r ../root/etc/kubernetes/etcd/pki .",
+            "e2d-snapshot-import" => "e2d snapshot save snapshot.db",
+            _ => "true",
+        };
+        cluster.sh(0, &format!("cd {name} && {setup}"))?;
+        for example in examples {
+            if NOT_RUN.iter().any(|part| example.contains(part)) {
+                parse(&example)?;
+                continue;
+            }
+            if name != "e2d-resume" {
+                cluster.serves(0)?;
+            }
+            let command = localize(&cluster, &example)?;
+            let output = cluster.shell(0, &directory, &command)?;
+            if !output.status.success() {
+                failures
+                    .push(format!("{command}: {}", String::from_utf8_lossy(&[output.stdout, output.stderr].concat())));
+            }
+            count += 1;
+        }
+    }
+    ensure!(failures.is_empty(), "{}", failures.join("\n"));
+    ensure!(count > 50, "only {count} examples were run");
+    cluster.passed(&calm().allow("quarantined etcd data", "a restore quarantines the data"))
+}
+
+/// Replaces an example's paths, bucket and IDs with this test's.
+fn localize(cluster: &Cluster, example: &str) -> Result<String> {
+    let mut command = example.replace(" /tmp/", " ../root/tmp/").replace(" /etc/", " ../root/etc/");
+    command = command.replace("/var/lib/etcd/data", cluster.data_dir(0).as_str());
+    if command.contains("iam-policy") {
+        return Ok(format!("unset E2D_SNAPSHOT_URL; {command}"));
+    }
+    if command.contains("4f2a91") {
+        let list: serde_json::Value = serde_json::from_str(&cluster.say(0, &["snapshot", "list", "-o", "json"])?)?;
+        command = command.replace("4f2a91", list[0]["id"].as_str().and_then(|id| id.get(..6)).context("no snapshot")?);
+    }
+    let member = cluster.status(0)?["members"][0]["id"].take();
+    command = command.replace("8e9e05c52164694d", member.as_str().unwrap_or_default());
+    Ok(command.replace("s3://backups/", &format!("file://{}/", cluster.path("backups"))))
+}

@@ -1,0 +1,140 @@
+//! `e2d status` and `e2d doctor` name the cause of an outage, and a fix that works.
+
+use crate::gate;
+use anyhow::{Result, ensure};
+use e2d_testkit::{EtcdVersion, Parts, wait_for};
+use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
+use serde_json::Value;
+
+/// Waits until a node's health has this reason code, and its message contains `detail`.
+fn reports(cluster: &Cluster, n: u8, reason: &str, detail: &str) -> Result<Value> {
+    wait_for(PATIENCE, &format!("n{n} to report {reason}"), || -> Result<Value> {
+        let status = cluster.status(n)?;
+        let health = &status["health"];
+        ensure!(health["reason"] == reason && health["message"].to_string().contains(detail), "{status:#}");
+        Ok(status)
+    })
+}
+
+/// Runs `e2d` with the words of `line` on a machine, in the directory of the CA. Returns its exit code and stdout.
+fn e2d(cluster: &Cluster, n: u8, line: &str) -> Result<(Option<i32>, String)> {
+    let mut command = cluster.network().node(n).command(Parts::e2d()?);
+    let output = command.args(line.split_whitespace()).current_dir(cluster.folder().join("pki")).output()?;
+    Ok((output.status.code(), String::from_utf8(output.stdout)?))
+}
+
+fn doctor(cluster: &Cluster, n: u8) -> Result<(Option<i32>, String)> {
+    let peers: Vec<String> = cluster.all().map(|n| cluster.network().node(n).address().to_string()).collect();
+    let line = format!(
+        "doctor --host {} --required-cluster-size 3 --bootstrap-addrs {} --data-dir {} --etcd-bin-dir {} --ca-cert ca.crt \
+         --ca-key ca.key --peer-cert n{n}/peer.crt --peer-key n{n}/peer.key --server-cert n{n}/server.crt \
+         --server-key n{n}/server.key",
+        cluster.network().node(n).address(),
+        peers.join(","),
+        cluster.disk(n),
+        Parts::locate()?.etcd(EtcdVersion::DEFAULT)?,
+    );
+    e2d(cluster, n, &line)
+}
+
+/// Makes a machine's TCP connections to its peers come from a second address, and returns that address.
+fn add_source_address(cluster: &Cluster, n: u8) -> Result<String> {
+    let (node, source) = (cluster.network().node(n), format!("10.77.0.{}", 100 + n));
+    node.ip(&["addr", "add", &format!("{source}/32"), "dev", "eth0"])?;
+    node.ip(&["route", "replace", "10.77.0.0/24", "dev", "eth0", "src", &source])?;
+    Ok(source)
+}
+
+/// S21
+#[test]
+fn a_source_address_that_is_missing_from_the_sans_is_named() -> Result<()> {
+    for version in EtcdVersion::covered()? {
+        let mut cluster = Setup::new("source_address", 3).version(version).with_keys().build()?;
+        let sources = cluster.all().map(|n| add_source_address(&cluster, n)).collect::<Result<Vec<_>>>()?;
+        let (code, report) = doctor(&cluster, 1)?;
+        let expected = format!("FAIL  certificates: this node connects to its peers from {}", sources[0]);
+        ensure!(code == Some(1) && report.contains(&expected) && report.contains("ok    cluster"), "{report}");
+
+        cluster.start_all()?;
+        for (n, source) in cluster.all().zip(&sources) {
+            let status = reports(&cluster, n, "PeerCertificateRejected", source)?;
+            assert_eq!(status["health"]["state"], "unavailable");
+        }
+        cluster.tells(&format!("a peer connects from {}, but its certificate has SANs only for", sources[0]))?;
+        let (code, report) = doctor(&cluster, 2)?;
+        ensure!(code == Some(1) && report.contains("FAIL  certificates: a peer connects from"), "{report}");
+        ensure!(report.contains("FAIL  cluster: unavailable: PeerCertificateRejected"), "{report}");
+
+        for (n, source) in cluster.all().zip(&sources) {
+            let own = cluster.network().node(n).address();
+            let (code, _) = e2d(&cluster, n, &format!("pki gencerts --hosts {own},{source} --output-dir n{n}"))?;
+            assert_eq!(code, Some(0));
+        }
+        cluster.is_whole("with both addresses in the SANs")?;
+        reports(&cluster, 2, "", "etcd is serving")?;
+        let (code, report) = doctor(&cluster, 2)?;
+        ensure!(code == Some(0), "{report}");
+        cluster.passed(&gate().allow("PeerCertificateRejected", "the SANs are incomplete"))?;
+    }
+    Ok(())
+}
+
+/// S21
+#[test]
+fn a_peer_certificate_of_another_ca_is_named_on_both_sides() -> Result<()> {
+    let mut cluster = Setup::new("other_ca", 3).with_keys().spares(1).silence("5m").build()?;
+    cluster.other_keys(4)?;
+    cluster.flags(1, &["--name", "first"]);
+    cluster.start_all()?;
+    cluster.is_whole("at bootstrap")?;
+    // e2d keeps its previous certificate, but etcd reads the file, and needs it for its new connections.
+    cluster.spoil("peer", e2d_tests_etcd::Wrong::Authority)?;
+    cluster.kill_etcd(1)?;
+    reports(&cluster, 1, "PeerCertificateRejected", "rejects this node's certificate")?;
+    let status =
+        reports(&cluster, 2, "PeerCertificateRejected", "member first is rejected: certificate signed by unknown")?;
+    assert_eq!(status["health"]["state"], "degraded");
+    cluster.spoil("peer", e2d_tests_etcd::Wrong::Nothing)?;
+    cluster.is_whole("with its own certificate")?;
+    reports(&cluster, 2, "", "etcd is serving")?;
+    let gate =
+        gate().allow("CertificateInvalid", "another CA signed it").allow("EtcdCrashLoop", "it cannot reach its peers");
+    cluster.passed(&gate.allow("PeerCertificateRejected", "another CA signed it"))
+}
+
+/// S21
+#[test]
+fn a_single_node_with_a_full_disk_is_told_to_free_space() -> Result<()> {
+    let mut cluster = Setup::new("single_full_disk", 1).build()?;
+    cluster.mount_small(1, "n1", "200m", &[])?;
+    cluster.start(1)?;
+    let members = cluster.is_whole("at bootstrap")?;
+
+    cluster.kill_etcd(1)?;
+    wait_for(PATIENCE, "the kill to be logged with its cause", || -> Result<()> {
+        ensure!(cluster.log(1)?.contains("etcd was killed (signal 9); check `dmesg`"));
+        Ok(())
+    })?;
+    cluster.is_whole("after the kill")?;
+
+    let filler = cluster.fill(1, "n1/e2d")?;
+    let value = "x".repeat(100_000);
+    ensure!((0..200).any(|n| cluster.etcdctl(&["put", &format!("bulk/{n}"), &value]).is_err()), "every write fits");
+    let status = wait_for(PATIENCE, "the advice", || -> Result<Value> {
+        let status = cluster.status(1)?;
+        ensure!(status["advice"][0].to_string().contains("free at least 256 MiB"), "{status:#}");
+        Ok(status)
+    })?;
+    ensure!(
+        status["health"]["state"] == "unavailable" && status["health"]["next"].to_string().contains("df -h"),
+        "{status:#}"
+    );
+    ensure!(status["fixes"].as_array().into_iter().flatten().all(|fix| fix["command"] == ""), "{status:#}");
+    fs_err::remove_file(filler)?;
+    ensure!(cluster.is_whole("with free space")? == members, "the member has changed");
+    cluster.lost_nothing("by a full disk")?;
+    let because = "the disk is full";
+    let gate =
+        gate().allow("LocalWriteFailed", because).allow("EtcdCrashLoop", because).allow("EtcdPidFileError", because);
+    cluster.passed(&gate.allow("failed to write the decision log", because))
+}
