@@ -8,8 +8,11 @@ use std::collections::BTreeMap;
 
 /// The number of hexadecimal digits in an ID.
 const ID_DIGITS: usize = 16;
-/// The words after which an ID is replaced. Elsewhere it can be the argument of a command.
-const NOUNS: [&str; 3] = ["member ", "learner ", "node "];
+/// The texts after which an ID is replaced: nouns, and the start and separator of a list. Elsewhere it can be the
+/// argument of a command.
+const PREFIXES: [&str; 6] = ["member ", "learner ", "node ", "from ", ": ", ", "];
+/// Commands that take a member ID. A message that suggests one keeps its IDs.
+const NEEDS_ID: [&str; 2] = ["--lost", "members remove"];
 
 /// Member names by member ID and by node ID.
 pub(super) struct Names(BTreeMap<String, String>);
@@ -55,14 +58,17 @@ impl Names {
         if self.0.values().any(is_namesake) { name } else { label }
     }
 
-    /// Replaces each known ID that follows `member`, `learner` or `node`.
+    /// Replaces the known IDs in a message.
     pub(super) fn apply(&self, message: &str) -> String {
         let mut message = message.to_owned();
+        if NEEDS_ID.iter().any(|command| message.contains(command)) {
+            return message;
+        }
         for (id, name) in &self.0 {
             if message.contains(id) {
                 let name = self.shortest(name);
-                for noun in NOUNS {
-                    message = message.replace(&format!("{noun}{id}"), &format!("{noun}{name}"));
+                for prefix in PREFIXES {
+                    message = message.replace(&format!("{prefix}{id}"), &format!("{prefix}{name}"));
                 }
                 // A member and its node have the same name.
                 message = message.replace(&format!("member {name} (node {name}, "), &format!("member {name} ("));
@@ -90,7 +96,9 @@ mod tests {
             ("member aaaaaaaaaaaaaaaa (node 0000000000000002, URL) is down", "member db-b (URL) is down"),
             ("node 0000000000000003 is next", "node etcd-0000000000000003 is next"),
             ("member bbbbbbbbbbbbbbbb is unknown", "member bbbbbbbbbbbbbbbb is unknown"),
-            ("run `e2d recover --lost aaaaaaaaaaaaaaaa`", "run `e2d recover --lost aaaaaaaaaaaaaaaa`"),
+            ("no answer from: 0000000000000002, 0000000000000003", "no answer from: db-b, etcd-0000000000000003"),
+            ("member aaaaaaaaaaaaaaaa needs --lost", "member aaaaaaaaaaaaaaaa needs --lost"),
+            ("run `e2d defrag aaaaaaaaaaaaaaaa`", "run `e2d defrag aaaaaaaaaaaaaaaa`"),
         ] {
             assert_eq!(Names::of(&reply).apply(message), expected);
         }
