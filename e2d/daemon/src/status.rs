@@ -5,13 +5,16 @@
 
 mod advice;
 pub(crate) mod backups;
+pub(crate) mod certificates;
 pub(crate) mod code;
 mod convert;
 pub(crate) mod disk;
 pub(crate) mod fix;
+pub(crate) mod full_disk;
 pub(crate) mod health;
 pub(crate) mod live;
 pub(crate) mod members;
+mod names;
 pub(crate) mod offline;
 mod remedy;
 pub(crate) mod render;

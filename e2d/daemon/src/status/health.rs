@@ -6,8 +6,10 @@
 
 use super::code::Code;
 use super::members::{State, is_serving};
+use super::names::Names;
 use super::text::duration;
-use crate::admin::v1::{Certificate, Condition, Health, Member, StatusReply, Store};
+use super::{certificates, full_disk};
+use crate::admin::v1::{Condition, Health, Member, StatusReply, Store};
 use crate::run::code::Code as Run;
 use e2d_core::code::Code as Core;
 use e2d_core::quorum;
@@ -23,8 +25,6 @@ pub(crate) const UNAVAILABLE: &str = "unavailable";
 pub(super) const STALE_SECONDS: u64 = 5;
 /// Age beyond which a status is not trusted, here and by `/healthz` and `/readyz`.
 pub(crate) const MAX_AGE: Duration = Duration::from_secs(15);
-/// Remaining validity below which a certificate degrades the node. Routine renewal happens well before.
-const EXPIRY_SECONDS: i64 = 7 * 24 * 3600;
 /// Consecutive failures after which a retried action degrades the node.
 const PERSISTENT_FAILURES: u32 = 3;
 
@@ -80,14 +80,18 @@ pub(crate) fn assess(reply: &StatusReply, now: Timestamp) -> Health {
 pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
     let mut found: Vec<Health> = daemon(reply).into_iter().chain(alarms(reply)).chain(outage(reply)).collect();
     found.extend(reply.waiting.iter().filter(|wait| is(wait, HARMFUL_WAITS)).map(|wait| of(DEGRADED, wait, reply)));
+    // A rejected certificate comes before the unhealthy member that it explains.
+    let (rejected, degraded): (Vec<_>, Vec<_>) =
+        reply.degraded.iter().partition(|condition| is(condition, &[Run::PeerCertificateRejected]));
+    found.extend(rejected.into_iter().map(|condition| of(DEGRADED, condition, reply)));
     found.extend(membership(reply));
     found.extend(reply.store.iter().flat_map(backups));
-    found.extend(reply.degraded.iter().map(|condition| of(DEGRADED, condition, reply)));
+    found.extend(degraded.into_iter().map(|condition| of(DEGRADED, condition, reply)));
     for failure in reply.failures.iter().filter(|failure| failure.retrying && failure.count >= PERSISTENT_FAILURES) {
         let message = format!("{} consecutive failures; last error: {}", failure.count, failure.message);
         found.push(health(DEGRADED, &failure.reason, message, WHY));
     }
-    found.extend(reply.certificates.iter().filter_map(|certificate| expiry(certificate, now)));
+    found.extend(certificates::problems(&reply.certificates, now));
     found.extend(reply.hold.iter().map(|hold| {
         let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
         health(DEGRADED, Core::HoldActive, message, "e2d release")
@@ -170,8 +174,10 @@ fn outage(reply: &StatusReply) -> Option<Health> {
         let lost = || health(UNAVAILABLE, Core::QuorumLost, message, "e2d status  # on a member");
         return (serving_peers(reply) == 0).then(lost);
     }
-    let crash_loop = reply.degraded.iter().find(|condition| is(condition, &[Run::EtcdCrashLoop]));
-    if let Some(cause) = crash_loop.or(reply.waiting.first()) {
+    let degraded = |code: Run| reply.degraded.iter().find(|condition| is(condition, &[code]));
+    // A joining member that its peers reject crash-loops.
+    let rejected = degraded(Run::PeerCertificateRejected).filter(|_| !full_disk::is_cause(reply));
+    if let Some(cause) = rejected.or(degraded(Run::EtcdCrashLoop)).or(reply.waiting.first()) {
         return Some(of(UNAVAILABLE, cause, reply));
     }
     // No coded wait: an action is in progress, or the daemon predates reason codes.
@@ -198,7 +204,8 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
             State::Unsupervised => (Code::MemberUnsupervised.to_string(), "is up, but its e2d is unreachable", remote),
             State::Up | State::NotStarted | State::Unknown => return None,
         };
-        Some(health(DEGRADED, code, format!("member {} ({}) {what}", member.id, member.peer_url), next))
+        let message = format!("member {} ({}) {what}", member.id, member.peer_url);
+        Some(health(DEGRADED, code, Names::of(reply).apply(&message), next))
     };
     let (mut found, count) = if is_spare(reply) {
         (Vec::new(), serving_peers(reply))
@@ -235,29 +242,13 @@ fn backups(store: &Store) -> Vec<Health> {
     found
 }
 
-fn expiry(certificate: &Certificate, now: Timestamp) -> Option<Health> {
-    let left = certificate.not_after_seconds - now.as_second();
-    let code = if left < 0 { Code::CertificateExpired } else { Code::CertificateExpiring };
-    let next = match certificate.kind.as_str() {
-        "authority" => "e2d pki rotate --help",
-        _ => "e2d pki renew  # in the directory with the certificate and its CA",
-    };
-    (left < EXPIRY_SECONDS).then(|| health(DEGRADED, code, describe_expiry(certificate, now), next))
-}
-
-pub(super) fn describe_expiry(certificate: &Certificate, now: Timestamp) -> String {
-    let Certificate { kind, path, not_after, not_after_seconds } = certificate;
-    let kind = if kind == "authority" { "CA" } else { kind };
-    let verb = if *not_after_seconds < now.as_second() { "expired" } else { "expires" };
-    format!("the {kind} certificate {verb} at {not_after}: {path}")
-}
-
 /// Chooses the command to run for a wait or a degraded condition. None of them discards data.
 fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
     let core = |codes: &[Core]| is(condition, codes);
     let run = |codes: &[Run]| is(condition, codes);
     let no_quorum = core(&[Core::QuorumLost, Core::QuorumPending, Core::MemberLossUnconfirmed]);
     let rules = [
+        ((run(&[Run::EtcdCrashLoop]) || core(&[Core::RetryBackoff])) && full_disk::is_cause(reply), full_disk::NEXT),
         (no_quorum && can_recover(reply), "e2d recover  # dry run; first try to restart the unreachable nodes"),
         (
             reply.recovery.is_some() && core(&[Core::DataCorrupt, Core::DiskMoved, Core::DiskRolledBack]),
@@ -281,6 +272,7 @@ fn next(condition: &Condition, reply: &StatusReply) -> &'static str {
         (core(&[Core::StoreUnreachable, Core::StoreAccessDenied, Core::StoreInvalid, Core::StoreNotShared]), DOCTOR),
         (run(&[Run::LifecycleRuleDangerous, Run::LifecycleRulesUnreadable]), DOCTOR),
         (run(&[Run::DiscoveryFailed, Run::LifecycleHookFailed]), DOCTOR),
+        (run(&[Run::PeerCertificateRejected]), "e2d doctor  # on each node, with the daemon's --config or flags"),
         (run(&[Run::DataDiskMissing]), "lsblk"),
         (run(&[Run::EtcdCrashLoop]) || is(condition, &[Code::DaemonStalled]), LOG),
         (is(condition, &[Code::SocketAccessDenied]), "sudo e2d status"),

@@ -107,9 +107,13 @@ remedies! { of_core, e2d_core::code::Code;
 
 remedies! { of_runtime, crate::run::code::Code;
     NoSpaceAlarm BackupUnrestorable => Automatic,
-    EtcdCrashLoop => Command(Recover, "wait for the resync, or fix the error in e2d/etcd.log"),
+    EtcdCrashLoop => Command(Recover, "fix the error in the message or in e2d/etcd.log; e2d keeps restarting etcd"),
     LifecycleRuleDangerous LifecycleRulesUnreadable DiscoveryFailed LifecycleHookFailed =>
         External("fix the access or configuration problem that `e2d doctor` reports"),
+    PeerCertificateRejected => External(
+        "reissue that peer certificate from the cluster's CA with `e2d pki gencerts --hosts`, listing every address \
+         that its node listens on or connects from; no restart is needed"
+    ),
     DataDiskMissing => External("mount the data disk"),
     StateFileUnreadable => External("fix the disk or its permissions, or upgrade e2d"),
     InternalError ReexecFailed ListenFailed DataDirLocked EtcdBinaryUnusable EtcdArgRejected EtcdAdoptionFailed
@@ -133,6 +137,8 @@ remedies! { of_health, super::code::Code;
     RestoreAbandoned => Command(RetryRestore, "start the missing nodes, or empty ones"),
     CertificateExpiring CertificateExpired =>
         External("renew the certificate with `e2d pki renew`, where its CA key is"),
+    CertificateNotYetValid =>
+        External("correct the clock; if it is right, run `e2d pki renew` where the CA key is"),
     RequestSuperseded PeerUnreachable PeerTooOld RequestTimedOut ClientCertificateMissing ConfigWarning =>
         NotInStatus,
 }

@@ -75,7 +75,7 @@ pub(super) fn tail(home: &Utf8Path, run: RunId) -> io::Result<String> {
     Ok(format!("{before}{text}"))
 }
 
-fn end_of(path: &Utf8Path) -> io::Result<String> {
+pub(super) fn end_of(path: &Utf8Path) -> io::Result<String> {
     let mut file = match fs_err::File::open(path) {
         Ok(file) => file,
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(String::new()),
@@ -92,7 +92,7 @@ fn marker(run: RunId) -> String {
     format!(r#"{{"level":"info","caller":"e2d","msg":"starting etcd","run":"{run}"}}"#)
 }
 
-fn current(home: &Utf8Path) -> Utf8PathBuf {
+pub(super) fn current(home: &Utf8Path) -> Utf8PathBuf {
     home.join("etcd.log")
 }
 
