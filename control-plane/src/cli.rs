@@ -32,11 +32,13 @@ mod watchdog;
 use crate::code::Code;
 use clap::{Parser, Subcommand};
 use e2d_terminal::exit::Failure;
+use e2d_terminal::output::Format;
+use e2d_terminal::version;
 use std::ffi::OsString;
 
 /// Set up and run a Kubernetes control plane on e2d.
 #[derive(Debug, Parser)]
-#[command(name = "control-plane", version, propagate_version = false, max_term_width = 100)]
+#[command(name = "control-plane", version = version::text(), propagate_version = false, max_term_width = 100)]
 pub struct Cli {
     /// The command to run.
     #[command(subcommand)]
@@ -113,6 +115,13 @@ pub enum Verb {
         /// Shell to complete for
         shell: clap_complete::Shell,
     },
+    /// Print the version and commit
+    #[command(after_help = "Example:\n  control-plane version --output json")]
+    Version {
+        /// Output format
+        #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+        output: Format,
+    },
     /// Generate man pages and reference documentation
     #[command(subcommand, hide = true)]
     Generate(generate::Generate),
@@ -156,6 +165,7 @@ impl Cli {
             Verb::DrainOnTermination => instance::drain_on_termination(),
             Verb::Datadog => datadog::run(),
             Verb::Completions { shell } => generate::completions(shell),
+            Verb::Version { output } => version::print("control-plane", output),
             Verb::Generate(what) => what.carry_out(),
         };
         outcome.map_err(|failure| failure.reason(Code::SystemError))

@@ -5,5 +5,6 @@ use e2d_terminal::exit;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    e2d_terminal::version::set_commit(e2d_commit::commit!());
     exit::conclude(cli::parse(std::env::args_os()).and_then(cli::Cli::carry_out))
 }

@@ -5,7 +5,9 @@ use crate::maintenance::{Controller, EtcdState, Problem, World, health, sizes_to
 use crate::operation::{Activity, Holder, Phase, Record, Snapshot};
 use control_plane_aws::Size;
 use e2d_terminal::output::Table;
+use e2d_terminal::version;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::fmt;
 use std::net::IpAddr;
 
@@ -14,6 +16,9 @@ use std::net::IpAddr;
 pub(crate) struct Status {
     #[serde(flatten)]
     summary: Summary,
+    /// The version and commit of this binary.
+    version: &'static str,
+    commit: &'static str,
     pub(crate) state: &'static str,
     controllers: Vec<ControllerStatus>,
     agent_groups: Vec<AgentStatus>,
@@ -41,6 +46,10 @@ struct ControllerStatus {
     kubernetes_version: Option<String>,
     node_ready: Option<bool>,
     outdated: bool,
+    /// `None` unless e2d responds.
+    e2d_version: Option<String>,
+    /// Also `None` before 0.2.0.
+    e2d_commit: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -78,6 +87,8 @@ impl Status {
         });
         Self {
             summary,
+            version: version::NUMBER,
+            commit: version::commit(),
             state,
             controllers: world.controllers.iter().map(|controller| ControllerStatus::new(world, controller)).collect(),
             agent_groups: agents.collect(),
@@ -112,6 +123,7 @@ impl ControllerStatus {
             (_, EtcdState::Pausing) => "pausing",
             (_, EtcdState::Paused(_)) => "paused",
         };
+        let e2d = controller.etcd.as_ref().ok();
         Self {
             zone: controller.zone.clone(),
             address: controller.address,
@@ -121,7 +133,13 @@ impl ControllerStatus {
             kubernetes_version: controller.api.clone().ok(),
             node_ready: world.node_of(controller).map(|node| node.is_ready),
             outdated: controller.group.is_outdated(),
+            e2d_version: e2d.map(|e2d| e2d.version.clone()).filter(|version| !version.is_empty()),
+            e2d_commit: e2d.map(|e2d| e2d.commit.clone()).filter(|commit| !commit.is_empty()),
         }
+    }
+
+    fn e2d_release(&self) -> Option<String> {
+        Some(version::describe(self.e2d_version.as_ref()?, self.e2d_commit.as_deref().unwrap_or_default()))
     }
 
     fn row(&self) -> [String; 7] {
@@ -142,6 +160,12 @@ impl fmt::Display for Status {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Summary { cluster, endpoint, stack_status, locked_by } = &self.summary;
         writeln!(f, "Cluster:   {cluster} is {}\nEndpoint:  {endpoint}\nStack:     {stack_status}", self.state)?;
+        write!(f, "Version:   {}", version::describe(self.version, self.commit))?;
+        let deployed: BTreeSet<String> = self.controllers.iter().filter_map(ControllerStatus::e2d_release).collect();
+        if !deployed.is_empty() {
+            write!(f, "; the controllers run e2d {}", deployed.into_iter().collect::<Vec<_>>().join(" and "))?;
+        }
+        writeln!(f)?;
         if let Some(holder) = locked_by {
             writeln!(f, "Locked by: {holder}")?;
         }

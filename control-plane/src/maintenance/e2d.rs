@@ -143,6 +143,8 @@ fn summarize(reply: &StatusReply) -> Etcd {
         condition: (health.state != "healthy").then_some((health.reason, health.message)),
         backup_problem: reply.store.as_ref().map_or_else(|| Some("e2d has no backup store".into()), backup_problem),
         hold: reply.hold.as_ref().map(|hold| hold.reason.clone()),
+        version: reply.version.clone(),
+        commit: reply.commit.clone(),
     }
 }
 

@@ -44,6 +44,22 @@ fn assert_running(model: &Model) {
 }
 
 #[test]
+fn status_lists_each_release_on_the_controllers() {
+    let mut model = Model::new(3);
+    for (controller, release) in
+        model.world.controllers.iter_mut().zip([("0.1.0", ""), ("0.2.0", "abc"), ("0.2.0", "abc")])
+    {
+        let etcd = controller.etcd.as_mut().unwrap();
+        (etcd.version, etcd.commit) = (release.0.into(), release.1.into());
+    }
+    let status = Status::new(Summary::default(), &model.world, &model.record);
+    assert!(status.to_string().contains("; the controllers run e2d 0.1.0 and 0.2.0 (abc)\n"), "{status}");
+    let json = serde_json::json!(status);
+    assert_eq!(json["version"], env!("CARGO_PKG_VERSION"));
+    assert!(json["controllers"][0]["e2d_commit"].is_null() && json["controllers"][1]["e2d_commit"] == "abc");
+}
+
+#[test]
 fn a_roll_killed_at_any_step_replaces_each_controller_once_and_oldest_first() {
     for size in [1, 3, 5] {
         for (start, task) in [(outdated(size), roll(false)), (Model::new(size), roll(true))] {

@@ -43,6 +43,10 @@ pub(crate) struct Etcd {
     pub(crate) backup_problem: Option<String>,
     /// The reason for an operator's hold.
     pub(crate) hold: Option<String>,
+    /// The version of e2d.
+    pub(crate) version: String,
+    /// The commit of e2d; empty before 0.2.0.
+    pub(crate) commit: String,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -73,7 +73,7 @@ use std::ffi::OsString;
 
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
 #[derive(Debug, Parser)]
-#[command(name = "e2d", version, propagate_version = false, max_term_width = 100)]
+#[command(name = "e2d", version = e2d_terminal::version::text(), propagate_version = false, max_term_width = 100)]
 pub struct Cli {
     #[expect(missing_docs, reason = "its help is in the table of keys")]
     #[arg(short = keys::VERBOSE.decl.short, long = keys::VERBOSE.decl.name, global = true, help = keys::VERBOSE.decl.help)]
@@ -136,7 +136,7 @@ pub enum Command {
     /// Print a shell completion script
     #[command(visible_alias = "completion")]
     Completions(CompletionsArgs),
-    /// Print the version
+    /// Print the version and commit
     Version(VersionArgs),
     /// Generate an IAM policy, a configuration file, reference pages or man pages
     #[command(after_help = "Example:\n  e2d generate iam-policy --config /etc/e2d/e2d.toml")]

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     #[cfg(target_env = "gnu")]
     share_heaps();
+    e2d_terminal::version::set_commit(e2d_commit::commit!());
     exit::conclude(cli::parse(std::env::args_os()).and_then(carry_out))
 }
 

@@ -1,8 +1,9 @@
 //! Command-line conventions shared by `e2d` and `control-plane`: [`exit`] codes and error reports, table and JSON
-//! [`output`], [`spelling`] suggestions and the generated CLI [`mod@reference`].
+//! [`output`], [`spelling`] suggestions, the [`version`] and the generated CLI [`mod@reference`].
 
 mod code;
 pub mod exit;
 pub mod output;
 pub mod reference;
 pub mod spelling;
+pub mod version;

@@ -160,7 +160,7 @@ impl Parts {
         found.with_context(|| format!("{name} is not in {folder}; install it: cargo xtask parts {part}"))
     }
 
-    /// The binary of the last released e2d.
+    /// The e2d binary of release 2bf9cee.
     pub fn released_e2d(&self) -> Result<Utf8PathBuf> {
         let binary = self.folder.join("e2d-2bf9cee/e2d");
         if !binary.is_file() {

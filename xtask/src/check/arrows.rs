@@ -20,7 +20,7 @@ enum Layer {
 /// The layer of the package in `folder`.
 fn layer(folder: &str) -> Option<Layer> {
     Some(match folder {
-        "e2d/core" | "e2d/support" => Layer::Core,
+        "e2d/commit" | "e2d/core" | "e2d/support" => Layer::Core,
         "e2d/gossip"
         | "e2d/etcd"
         | "e2d/backup"

@@ -1,4 +1,4 @@
-//! Builds the last released e2d from git history, for the rolling upgrade test.
+//! Builds e2d of release 2bf9cee from git history, for the rolling upgrade test.
 
 use super::golang::unless_made;
 use super::lock::Lock;
@@ -27,12 +27,7 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
         Ok(fs_err::rename(source.path().join("target/debug/e2d"), &binary)?)
     })?;
     let version = number(&read(Command::new(&binary).arg("--version"))?);
-    Ok(Installed {
-        name: NAME.into(),
-        version,
-        path: binary.into(),
-        starts: "called by tests, as the previous release",
-    })
+    Ok(Installed { name: NAME.into(), version, path: binary.into(), starts: "called by tests, as the first release" })
 }
 
 fn export(repository: &Utf8Path, into: &Path) -> Result<()> {

@@ -1,7 +1,7 @@
 //! `e2d version`.
 
 use super::exit::Failure;
-use super::output::{self, Format};
+use super::output::Format;
 use clap::Args;
 
 /// Arguments of `version`.
@@ -14,12 +14,8 @@ pub struct VersionArgs {
 }
 
 impl VersionArgs {
-    /// Prints the version.
+    /// Prints the version and commit.
     pub fn carry_out(&self) -> Result<(), Failure> {
-        let version = env!("CARGO_PKG_VERSION");
-        output::print(&match self.output {
-            Format::Table => format!("e2d {version}\n"),
-            Format::Json => format!("{}\n", serde_json::json!({ "version": version })),
-        })
+        e2d_terminal::version::print("e2d", self.output)
     }
 }

@@ -53,6 +53,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
     let drill_advice = numbers.drilled.as_ref().and_then(|last| last.drill.fault()).map(|_| DRILL_ADVICE.to_owned());
     StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        commit: e2d_terminal::version::commit().to_owned(),
         etcd_version: daemon.etcd_version,
         node: world.node().map(|node| node.to_string()).unwrap_or_default(),
         name: world.name(),

@@ -82,6 +82,7 @@ fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
     };
     let mut reply = StatusReply {
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        commit: e2d_terminal::version::commit().to_owned(),
         down: true,
         role: "none".to_owned(),
         etcd: etcd.to_owned(),

@@ -111,15 +111,23 @@ impl Lines {
         self.add("daemon", if is_down { "not running" } else { "not reachable" });
     }
 
+    fn version(&mut self, reply: &StatusReply) {
+        if !reply.version.is_empty() {
+            self.add("e2d", &e2d_terminal::version::describe(&reply.version, &reply.commit));
+        }
+    }
+
     fn node(&mut self, reply: &StatusReply) {
         let StatusReply { node, name, phase, etcd_version, role, term, index, revision, .. } = reply;
         if reply.down {
             self.daemon(reply);
             self.add("node", &if node.is_empty() { "no node ID".to_owned() } else { format!("{node} ({phase})") });
+            self.version(reply);
             self.add("disk", &reply.data);
             return;
         }
         self.add("node", &format!("{name} ({phase})"));
+        self.version(reply);
         let state = match (reply.etcd.as_str(), reply.serves) {
             ("open", true) => "serving",
             ("open", false) => "running, not serving",

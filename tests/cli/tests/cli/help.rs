@@ -27,11 +27,25 @@ fn short_help_leaves_out_what_is_refused() {
 }
 
 #[test]
-fn a_version_in_three_ways() {
-    let version = env!("CARGO_PKG_VERSION");
-    assert_eq!(e2d(&["version"]).stdout, format!("e2d {version}\n"));
-    assert_eq!(e2d(&["--version"]).stdout, format!("e2d {version}\n"));
-    assert_eq!(e2d(&["version", "--output", "json"]).stdout, format!("{{\"version\":\"{version}\"}}\n"));
+fn version_and_commit_are_shown_everywhere() {
+    let json: serde_json::Value = serde_json::from_str(&e2d(&["version", "--output", "json"]).stdout).unwrap();
+    let (version, commit) = (env!("CARGO_PKG_VERSION"), json["commit"].as_str().unwrap());
+    assert_eq!(json["version"], version);
+    let mut git = std::process::Command::new("git");
+    let head =
+        git.current_dir(env!("CARGO_MANIFEST_DIR")).args(["rev-parse", "--verify", "--short=12", "HEAD"]).output();
+    if let (Some(head), None) = (head.ok().filter(|head| head.status.success()), option_env!("E2D_BUILD_COMMIT")) {
+        assert_eq!(commit.trim_end_matches("-dirty"), String::from_utf8_lossy(&head.stdout).trim());
+    }
+    // Scripts take the version from the second word.
+    assert_eq!(e2d(&["version"]).stdout, format!("e2d {version} ({commit})\n"));
+    assert_eq!(e2d(&["--version"]).stdout, format!("e2d {version} ({commit})\n"));
+    let directory = scratch();
+    std::fs::create_dir_all(directory.path().join("data/e2d")).unwrap();
+    let e2d = |arguments: &[&str]| Run::new(directory.path(), arguments).end();
+    assert!(e2d(&["status"]).stdout.contains(&format!("\ne2d       {version} ({commit})\n")));
+    let status: serde_json::Value = serde_json::from_str(&e2d(&["status", "--output", "json"]).stdout).unwrap();
+    assert_eq!((&status["version"], &status["commit"]), (&json["version"], &json["commit"]));
 }
 
 #[test]
