@@ -3,12 +3,15 @@
 //! Each product is staged as one installation prefix (`bin`, `lib`, `share`), from which both formats are made. The
 //! Debian metadata is in the product's `Cargo.toml`, and the maintainer scripts are in `deploy/debian`.
 
+mod release;
+
 use crate::parts::{self, Part};
 use crate::program::{self, read};
 use crate::workspace::Workspace;
 use crate::{build, out};
 use anyhow::{Context, Result};
 use camino::{Utf8Path, Utf8PathBuf};
+use release::Release;
 use std::process::{Command, ExitCode};
 
 /// A Cargo package with a binary of the same name.
@@ -74,6 +77,7 @@ pub(crate) fn assemble(workspace: &Workspace, binaries: &Utf8Path) -> Result<Vec
     parts::ensure(workspace, &[Part::CargoDeb])?;
     let output = binaries.join("packages");
     fs_err::create_dir_all(&output)?;
+    remove_artifacts(&output)?;
     let mut names = Vec::new();
     for product in &PRODUCTS {
         let staging = tempfile::tempdir()?;
@@ -81,7 +85,8 @@ pub(crate) fn assemble(workspace: &Workspace, binaries: &Utf8Path) -> Result<Vec
         // cargo-deb resolves the assets in `target/release/prefix` against `CARGO_TARGET_DIR`.
         let prefix = staging.join("release/prefix");
         product.stage(workspace, binaries, &prefix)?;
-        names.push(product.tarball(&prefix, &output)?);
+        let release = Release::of(&binaries.join(product.name), &workspace.root)?;
+        names.push(product.tarball(&release, &prefix, &output)?);
 
         let mut deb = parts::deb(workspace);
         deb.args([
@@ -94,6 +99,7 @@ pub(crate) fn assemble(workspace: &Workspace, binaries: &Utf8Path) -> Result<Vec
             "--output",
         ])
         .arg(&output);
+        deb.args(["--deb-version", &release.debian_version()]);
         // Development binaries are large, and their packages are only for tests.
         deb.args(binaries.ends_with("debug").then_some("--fast"));
         let path = read(deb.env("CARGO_TARGET_DIR", staging).current_dir(&workspace.root))?;
@@ -102,6 +108,21 @@ pub(crate) fn assemble(workspace: &Workspace, binaries: &Utf8Path) -> Result<Vec
     fs_err::write(output.join("SHA256SUMS"), read(Command::new("sha256sum").args(&names).current_dir(&output))?)?;
     names.push("SHA256SUMS".into());
     Ok(names.iter().map(|name| output.join(name)).collect())
+}
+
+/// Removes the artifacts of earlier runs, so that a pattern such as `e2d_*.deb` matches one file.
+fn remove_artifacts(output: &Utf8Path) -> Result<()> {
+    for entry in output.read_dir_utf8()? {
+        let entry = entry?;
+        let is_artifact = |product: &Product| {
+            let rest = entry.file_name().strip_prefix(product.name).unwrap_or_default();
+            [("_", ".deb"), ("-", ".tar.gz")].iter().any(|(start, end)| rest.starts_with(start) && rest.ends_with(end))
+        };
+        if PRODUCTS.iter().any(is_artifact) {
+            fs_err::remove_file(entry.path())?;
+        }
+    }
+    Ok(())
 }
 
 impl Product {
@@ -140,8 +161,8 @@ impl Product {
     }
 
     /// Writes the tarball and returns its file name.
-    fn tarball(&self, prefix: &Utf8Path, output: &Utf8Path) -> Result<String> {
-        let stem = format!("{}-{}-linux-{}", self.name, env!("CARGO_PKG_VERSION"), std::env::consts::ARCH);
+    fn tarball(&self, release: &Release, prefix: &Utf8Path, output: &Utf8Path) -> Result<String> {
+        let stem = format!("{}-{}-{}-linux-{}", self.name, release.version, release.commit, std::env::consts::ARCH);
         let name = format!("{stem}.tar.gz");
         let mut tar = Command::new("tar");
         tar.args(["--create", "--gzip", "--sort=name", "--owner=0", "--group=0", "--mode=u=rwX,go=rX"]);
