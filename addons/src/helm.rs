@@ -2,7 +2,7 @@
 
 use crate::error::Result;
 use crate::redact::redact;
-use crate::{Api, Chart, Code, Conflicts, Connection, Error, Id, release, syntax};
+use crate::{Api, Chart, Code, Conflicts, Connection, Error, Id, release, syntax, text};
 use camino::Utf8PathBuf;
 use jiff::Timestamp;
 use serde_json::Value;
@@ -105,7 +105,7 @@ impl Helm {
         let feed = async {
             if let (Some(mut stdin), Some(values)) = (stdin, values) {
                 // A write fails only if helm exited early, and then its own message is the useful one.
-                let _ = stdin.write_all(values.to_string().as_bytes()).await;
+                let _ = stdin.write_all(text::json_for_yaml(values).as_bytes()).await;
             }
         };
         let finished = tokio::time::timeout(self.limit(), async { tokio::join!(feed, child.wait_with_output()).1 });

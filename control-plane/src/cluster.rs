@@ -12,14 +12,12 @@ mod old;
 mod page;
 mod read;
 mod stack;
-mod yaml;
 
 pub use check::Problem;
 pub(crate) use check::is_domain;
 pub use page::page;
-pub(crate) use read::from_text;
 pub use read::{FileError, read};
-pub(crate) use yaml::{explain, load};
+pub(crate) use read::{from_text, read_with_warnings};
 
 use control_plane_stack::components::Download;
 use e2d_pki::KeyType;

@@ -8,6 +8,8 @@ use std::fmt;
 pub enum Code {
     /// The cluster file cannot be read or parsed, or has invalid values.
     InvalidClusterFile,
+    /// A value in a file or flag is accepted, but is probably a mistake.
+    SuspiciousValue,
     /// The cluster file has several clusters, or none with the requested name.
     ClusterNotSelected,
     /// The machine file cannot be read or parsed.

@@ -4,7 +4,8 @@ use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::controller::SharedSecrets;
 use crate::error::Coded;
-use anyhow::{Context as _, Result, ensure};
+use crate::input::yaml::Node;
+use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
 use e2d_pki::cluster::{Trust, administrator};
 use e2d_pki::issue::is_good;
@@ -39,7 +40,7 @@ impl Endpoint<'_> {
         let (leaf, now) = (administrator(&environment, self.cluster.key_type.into()), Timestamp::now());
         let mut kept = None;
         if let Some(path) = existing {
-            let pair = read(path)?.and_then(|text| inline(&serde_saphyr::from_str(&text).ok()?, &user));
+            let pair = read(path)?.and_then(|text| inline(&parse(&text).ok()?.into(), &user));
             let exposure = Exposure::of(path.metadata().map_or(0, |metadata| metadata.mode()));
             if exposure == Exposure::World {
                 output::note(&format!(
@@ -98,10 +99,16 @@ fn unreadable(path: &Utf8Path) -> Coded {
     error.hint("choose another output file; this one was not changed")
 }
 
+fn parse(text: &str) -> Result<Map<String, Value>> {
+    match Node::parse(text).and_then(|root| root.to_json(&mut Vec::new())) {
+        Ok(Value::Object(fields)) => Ok(fields),
+        Ok(_) => bail!("expected a YAML mapping"),
+        Err(problem) => bail!(problem),
+    }
+}
+
 /// Adds the entries of `new` to `existing`, replacing those with the same name.
 fn merge(existing: &str, new: &str) -> Result<Zeroizing<String>> {
-    // The parser's message quotes the file, which holds credentials.
-    let parse = |text| serde_saphyr::from_str::<Map<String, Value>>(text).ok().context("expected a YAML mapping");
     let (mut all, new) = (parse(existing)?, parse(new)?);
     ensure!(all.get("kind") == new.get("kind"), "expected `kind: Config`");
     for (key, value) in new {

@@ -3,6 +3,7 @@
 //! | module | role |
 //! |---|---|
 //! | [`cluster`], [`machine`] | inputs: the cluster file and the machine's identity |
+//! | `input` | the YAML and JSON readers |
 //! | [`controller`] | desired state: certificates, files and components, as a pure function of the inputs |
 //! | [`boot`] | observes the machine, plans typed changes and applies them |
 //! | [`restart`] | limits restarts to one controller at a time |
@@ -37,6 +38,7 @@ mod down;
 mod election;
 mod error;
 mod host_dns;
+mod input;
 mod join;
 mod kubeconfig;
 pub mod local;

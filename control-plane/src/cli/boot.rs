@@ -1,13 +1,14 @@
 //! `control-plane boot`: resolves the inputs, runs each step and prints its changes.
 
-use super::config::refused;
+use super::config::read_cluster_file;
 use super::vault::VaultPlace;
 use crate::boot::{Boot, BootError, Change, Step};
-use crate::cluster::{self, Cluster, ClusterFile};
+use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::controller::{AwsResources, Controller};
 use crate::datadog::{self, Spec};
 use crate::host_dns;
+use crate::input::{self, yaml};
 use crate::machine::Machine;
 use crate::tree::Owners;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -84,7 +85,7 @@ enum Refusal {
 
 impl BootArgs {
     pub(super) fn carry_out(self) -> Result<(), Failure> {
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let machine = runtime.block_on(machine(self.machine.as_deref(), &file))?;
@@ -160,8 +161,8 @@ pub(super) async fn machine(given: Option<&Utf8Path>, file: &ClusterFile) -> Res
         return Ok(Machine::of(identity, &file.tag_namespace, &file.tag_separator));
     }
     let unknown = |source| Refusal::Machine { path: path.clone(), source };
-    let text = fs_err::read_to_string(&path).map_err(|error| unknown(error.into()));
-    let machine = text.and_then(|text| serde_saphyr::from_str(&text).map_err(|error| unknown(error.into())));
+    let text = input::load(&path).map_err(|error| unknown(error.into()));
+    let machine = text.and_then(|text| yaml::parse(&text).map_err(|error| unknown(error.into())));
     machine.map_err(|error| {
         let hint = "the file must set node, address, zone and region";
         Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::InvalidMachineFile)

@@ -2,7 +2,7 @@
 
 use crate::cluster::{self, ClusterFile, FileError};
 use crate::code::Code;
-use camino::Utf8PathBuf;
+use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Args, Subcommand};
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
@@ -60,7 +60,20 @@ impl ConfigArgs {
 
 impl FileArgs {
     fn read(&self) -> Result<ClusterFile, Failure> {
-        cluster::read(&self.file).map_err(refused)
+        read_cluster_file(&self.file)
+    }
+}
+
+/// Reads a cluster file and prints its warnings. They never stop a command, because a deployed stack may have the value.
+pub(super) fn read_cluster_file(path: &Utf8Path) -> Result<ClusterFile, Failure> {
+    let (file, warnings) = cluster::read_with_warnings(path).map_err(refused)?;
+    warn(path, &warnings);
+    Ok(file)
+}
+
+fn warn(path: &Utf8Path, warnings: &[String]) {
+    for warning in warnings {
+        output::note(&format!("warning: {}: {path}: {warning}", Code::SuspiciousValue));
     }
 }
 

@@ -1,8 +1,7 @@
 //! `control-plane installer`: writes the install script and its inputs, for an image build or a worker.
 
 use super::boot::pick;
-use super::config::refused;
-use crate::cluster;
+use super::config::read_cluster_file;
 use crate::code::Code;
 use crate::package::Package;
 use camino::Utf8PathBuf;
@@ -44,7 +43,7 @@ pub struct InstallerArgs {
 
 impl InstallerArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let role = if self.worker { Role::Worker } else { Role::Controller };
         let architecture = if self.arm64 { Architecture::Arm64 } else { Architecture::Amd64 };

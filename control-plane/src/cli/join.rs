@@ -3,9 +3,9 @@
 mod values;
 
 use super::boot::{self, MACHINE};
-use super::config::refused;
+use super::config::read_cluster_file;
 use super::vault::VaultPlace;
-use crate::cluster::{self, ClusterFile};
+use crate::cluster::ClusterFile;
 use crate::code::Code;
 use crate::controller::kubelet::Taint;
 use crate::datadog::{self, Spec};
@@ -82,7 +82,7 @@ pub struct JoinArgs {
 impl JoinArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let worker = runtime.block_on(self.worker(&file))?;
         let problems = worker.problems();
         if !problems.is_empty() {

@@ -1,10 +1,9 @@
 //! `control-plane kubeconfig`: writes a kubeconfig, or merges a cluster into an existing one.
 
 use super::boot::pick;
-use super::config::refused;
+use super::config::read_cluster_file;
 use super::failed;
 use super::vault::VaultPlace;
-use crate::cluster;
 use crate::code::Code;
 use crate::kubeconfig::{self, CA_BUNDLE, Endpoint};
 use anyhow::anyhow;
@@ -52,7 +51,7 @@ pub struct KubeconfigArgs {
 
 impl KubeconfigArgs {
     pub(super) fn carry_out(self) -> Result<(), Failure> {
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let known = || file.endpoint(cluster).map(|endpoint| format!("https://{endpoint}:{}", cluster.api_port));
         if self.aws && !cluster.enable_iam_authenticator {

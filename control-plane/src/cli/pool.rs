@@ -1,7 +1,7 @@
 //! Loads the pool key and joins the service pool, for `dns` and `advertise`.
 
 use crate::code::Code;
-use crate::{cluster, pool_key, pool_monitor};
+use crate::{input, pool_key, pool_monitor};
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8Path;
 use control_plane_services::{Pool, PoolKey, Seed};
@@ -13,7 +13,7 @@ use zeroize::Zeroizing;
 
 pub(super) fn read_key(path: &Utf8Path) -> Result<PoolKey, Failure> {
     let read = || -> Result<PoolKey> {
-        let key = PoolKey::parse(Zeroizing::new(cluster::load(path)?).as_bytes())?;
+        let key = PoolKey::parse(Zeroizing::new(input::load(path)?).as_bytes())?;
         ensure!(Exposure::of(path.metadata()?.mode()) != Exposure::World, "the file is world-accessible");
         Ok(key)
     };

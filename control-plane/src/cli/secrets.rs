@@ -1,9 +1,8 @@
 //! `control-plane secrets`: generates the secrets that all controllers share, or copies them between stores.
 
 use super::boot::pick;
-use super::config::refused;
+use super::config::read_cluster_file;
 use super::vault::VaultPlace;
-use crate::cluster;
 use crate::code::Code;
 use crate::pool_key;
 use camino::Utf8PathBuf;
@@ -87,7 +86,7 @@ impl SecretsArgs {
                 .map(|(name, is_new)| (name, if is_new { "copied" } else { "replaced" }))
                 .collect());
         }
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let environment = file.environment().unwrap_or_else(|| name.clone());
         let owner = Owner { cluster: &name, environment: &environment, key_type: cluster.key_type.into() };

@@ -1,9 +1,8 @@
 //! Arguments shared by the commands that operate on a cluster in AWS.
 
 use super::boot::pick;
-use super::config::refused;
+use super::config::read_cluster_file;
 use super::failed;
-use crate::cluster;
 use crate::code::Code;
 use crate::deployed::Target;
 use camino::Utf8PathBuf;
@@ -27,7 +26,7 @@ pub(super) struct TargetArgs {
 impl TargetArgs {
     /// Reads the cluster file, connects to AWS and runs a command.
     pub(super) fn run<T>(&self, command: impl AsyncFnOnce(Target) -> anyhow::Result<T>) -> Result<T, Failure> {
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let cluster = pick(&self.file, &file, self.cluster.as_deref())?.1.clone();
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let target = runtime.block_on(Target::connect(file, cluster)).map_err(failed)?;

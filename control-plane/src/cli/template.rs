@@ -1,8 +1,8 @@
 //! `control-plane template`: prints a CloudFormation template without contacting AWS.
 
 use super::boot::pick;
-use super::config::refused;
-use crate::cluster::{self, ClusterFile};
+use super::config::read_cluster_file;
+use crate::cluster::ClusterFile;
 use crate::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Args, ValueEnum};
@@ -48,7 +48,7 @@ struct FactsFile {
 
 impl TemplateArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let config = file.stack(cluster).map_err(failure)?;
         let facts = with_overrides(read_facts(&self.facts)?, &file).map_err(failure)?;
@@ -64,7 +64,7 @@ impl TemplateArgs {
 
 fn read_facts(path: &Utf8Path) -> Result<Facts, Failure> {
     let read = || -> std::io::Result<FactsFile> {
-        Ok(serde_json::from_str(cluster::load(path)?.trim_start_matches('\u{feff}'))?)
+        Ok(serde_json::from_str(crate::input::load(path)?.trim_start_matches('\u{feff}'))?)
     };
     let FactsFile { account_id, stack } = read().map_err(|error| {
         let error = Error::Invalid(format!("cannot read facts file {path}: {error}"));

@@ -1,6 +1,7 @@
 //! Reads the `Thunder.common.yaml` files from which a Pulumi stack takes its environment settings.
 
-use super::yaml::{explain, load};
+use crate::input::load;
+use crate::input::yaml::Node;
 use camino::Utf8Path;
 use serde_json::{Map, Value};
 use std::io::ErrorKind;
@@ -51,7 +52,7 @@ fn parse(path: &Utf8Path) -> Result<Map<String, Value>, String> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Map::new()),
         other => other.map_err(|error| error.to_string())?,
     };
-    match serde_saphyr::from_str(&text).map_err(|error| explain(&error, Some(&text)))? {
+    match Node::parse(&text)?.to_settings()? {
         Value::Object(settings) => Ok(settings),
         Value::Null => Ok(Map::new()),
         _ => Err("expected a mapping of settings".into()),

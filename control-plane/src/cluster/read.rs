@@ -1,10 +1,12 @@
 //! Reads and validates a cluster file. Parse errors give the line and a spelling suggestion, without quoting the line.
 
 use super::check::{Problem, problems};
-use super::yaml::{explain, load};
-use super::{ClusterFile, common, old};
+use super::{Cluster, ClusterFile, common, old};
+use crate::input::load;
+use crate::input::yaml::{self, Node};
 use camino::{Utf8Path, Utf8PathBuf};
 use serde_json::{Map, Value};
+use std::collections::BTreeSet;
 use std::io;
 
 /// Why a cluster file is of no use.
@@ -42,6 +44,11 @@ fn list(problems: &[Problem]) -> String {
 
 /// Reads and validates a cluster file, or a stack file of the Pulumi module.
 pub fn read(path: &Utf8Path) -> Result<ClusterFile, FileError> {
+    read_with_warnings(path).map(|(file, _)| file)
+}
+
+/// Like [`read`], and also describes the values that are accepted but unlikely to be meant.
+pub(crate) fn read_with_warnings(path: &Utf8Path) -> Result<(ClusterFile, Vec<String>), FileError> {
     let text = load(path).map_err(|source| match source.kind() {
         io::ErrorKind::FileTooLarge => FileError::Form { path: path.into(), why: source.to_string() },
         _ => FileError::Read { path: path.into(), source },
@@ -49,24 +56,40 @@ pub fn read(path: &Utf8Path) -> Result<ClusterFile, FileError> {
     from_text(&text, path)
 }
 
-/// Parses and validates the content of the file at `path`.
-pub(crate) fn from_text(text: &str, path: &Utf8Path) -> Result<ClusterFile, FileError> {
-    let file = parse(text, path).map_err(|why| FileError::Form { path: path.into(), why })?;
+/// Parses and validates the content of the file at `path`, and returns it with its warnings.
+pub(crate) fn from_text(text: &str, path: &Utf8Path) -> Result<(ClusterFile, Vec<String>), FileError> {
+    let mut warnings = Vec::new();
+    let file = parse(text, path, &mut warnings).map_err(|why| FileError::Form { path: path.into(), why })?;
     let problems = problems(&file);
-    if problems.is_empty() { Ok(file) } else { Err(FileError::Problems { path: path.into(), problems }) }
+    if !problems.is_empty() {
+        return Err(FileError::Problems { path: path.into(), problems });
+    }
+    // Each alias repeats the warnings of its anchor.
+    let mut seen = BTreeSet::new();
+    warnings.retain(|warning| seen.insert(warning.clone()));
+    Ok((file, warnings))
 }
 
-fn parse(text: &str, path: &Utf8Path) -> Result<ClusterFile, String> {
-    let tree: Value = serde_saphyr::from_str(text).map_err(|error| explain(&error, Some(text)))?;
-    let Some(Value::Object(stack)) = old::convert(tree)? else {
-        return serde_saphyr::from_str(text).map_err(|error| explain(&error, Some(text)));
+fn parse(text: &str, path: &Utf8Path, warnings: &mut Vec<String>) -> Result<ClusterFile, String> {
+    let root = Node::parse(text)?;
+    let (mut file, clusters) = match old::convert(root.to_settings()?)? {
+        Some(Value::Object(stack)) => {
+            (parse_stack(stack, path)?, root.get("config").and_then(|config| config.get("k8s-controllers:clusters")))
+        }
+        _ => (yaml::parse(text)?, root.get("clusters")),
     };
+    for (cluster, node) in file.clusters.iter_mut().zip(items(clusters)) {
+        read_untyped_fields(cluster, node, warnings)?;
+    }
+    Ok(file)
+}
+
+fn parse_stack(stack: Map<String, Value>, path: &Utf8Path) -> Result<ClusterFile, String> {
     // A stack file with its own domain is self-contained: inheriting more could rename a running cluster.
     let mut fields = if stack.contains_key("public_base_domain") { Map::new() } else { common::settings(path)? };
     fields.extend(stack);
-    // Line numbers in the converted text would be misleading.
-    let text = serde_saphyr::to_string(&fields).map_err(|error| error.to_string())?;
-    let file: ClusterFile = serde_saphyr::from_str(&text).map_err(|error| explain(&error, None))?;
+    let file: ClusterFile =
+        yaml::parse_generated(&serde_saphyr::to_string(&fields).map_err(|error| error.to_string())?)?;
     // The API endpoint and the issuer of existing tokens depend on the domain.
     if file.public_base_domain.is_none() {
         return Err("`k8s-controllers:public_base_domain` is not set; add it here, or add `public_base_domain` to \
@@ -74,4 +97,25 @@ fn parse(text: &str, path: &Utf8Path) -> Result<ClusterFile, String> {
             .into());
     }
     Ok(file)
+}
+
+/// Replaces Helm values and patches with what helm and kubectl would read from the same text.
+fn read_untyped_fields(cluster: &mut Cluster, node: &Node, warnings: &mut Vec<String>) -> Result<(), String> {
+    let mut field = |parent: &Node, name| parent.get(name).map_or(Ok(Value::Null), |node| node.to_json(warnings));
+    for (chart, node) in cluster.extra_helm_charts.iter_mut().zip(items(node.get("extra_helm_charts"))) {
+        if let Value::Object(values) = field(node, "values")? {
+            chart.values = values.into_iter().collect();
+        }
+    }
+    let patches = items(node.get("addons").and_then(|addons| addons.get("patches")));
+    for (patch, node) in cluster.addons.patches.iter_mut().zip(patches) {
+        if let Value::Object(merge) = field(node, "merge")? {
+            patch.merge = merge;
+        }
+    }
+    Ok(())
+}
+
+fn items(list: Option<&Node>) -> &[Node] {
+    list.map_or(&[], Node::items)
 }

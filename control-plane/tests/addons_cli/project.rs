@@ -87,7 +87,8 @@ impl Project {
         let mut cluster = self.config.clone();
         self.write("facts.json", &cluster.as_object_mut().unwrap().remove("facts").unwrap().to_string());
         let file = json!({"sysenv": "prod", "region": "us-east-1", "public_base_domain": "example.com", "clusters": [cluster]});
-        self.write("clusters.yaml", &file.to_string());
+        // YAML, unlike JSON, needs these escaped.
+        self.write("clusters.yaml", &file.to_string().replace('\u{85}', "\\u0085").replace('\u{7f}', "\\u007f"));
         self.tool(env!("CARGO_BIN_EXE_control-plane"), &format!("addons {arguments} --facts facts.json"))
     }
 

@@ -4,15 +4,14 @@ use super::apply::{HELM_TIMEOUT, execute, prepare, wait};
 use super::failure::failure;
 use super::{AddonsArgs, Changes, Command, facts, print};
 use crate::cli::boot::pick;
-use crate::cli::config::refused;
+use crate::cli::config::read_cluster_file;
 use crate::cli::failed;
-use crate::cluster;
 use addons::{Api, Code, Conflicts, Connection, Error, Facts, Helm, Input, Scope};
 use e2d_terminal::exit::Failure;
 
 impl AddonsArgs {
     pub(in crate::cli) fn carry_out(self) -> Result<(), Failure> {
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let connection = Connection { kubeconfig: self.kubeconfig, context: self.context };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;

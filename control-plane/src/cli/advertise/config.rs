@@ -1,8 +1,8 @@
 //! The advertiser's configuration file.
 
 use crate::cli::vault::VaultPlace;
-use crate::cluster;
 use crate::code::Code;
+use crate::input::{self, yaml};
 use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane_services::{ADVERTISER_PORT, Seed, Services, is_unicast};
@@ -44,9 +44,9 @@ impl Config {
     }
 
     fn parse(path: &Utf8Path) -> Result<Self> {
-        let text = cluster::load(path)?;
+        let text = input::load(path)?;
         let Fields { seeds, key_file, secrets, address, gossip_port, services } =
-            serde_saphyr::from_str(&text).map_err(|error| anyhow!(cluster::explain(&error, Some(&text))))?;
+            yaml::parse(&text).map_err(|problem| anyhow!(problem))?;
         ensure!(!seeds.is_empty(), "`seeds` is empty; list the cluster's endpoint or its controllers");
         ensure!(address.is_none_or(is_unicast), "`address` must be one that other machines can connect to");
         let directory = path.parent().unwrap_or(path);

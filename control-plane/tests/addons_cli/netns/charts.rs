@@ -11,7 +11,7 @@ const TEMPLATE: &str = "
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ .Release.Name }}}
-data: {text: {{ toJson .Values.text }}}
+data: {text: {{ toJson .Values.text }}, raw: {{ .Values.raw | toString | b64enc | quote }}}
 {{ with .Values.extra }}
 ---
 {{ toYaml . }}
@@ -44,7 +44,7 @@ pub(super) fn releases_are_installed_rolled_back_and_pruned(project: &Project, s
     let object = |kind: &str, name: &str| json!({"apiVersion": "v1", "kind": kind, "metadata": {"name": name}});
     let chart = |name: &str, values| json!({"chart": name, "namespace": "shop", "repo": repo, "version": "1.0.0", "values": values});
     let charts = [
-        chart("web", json!({"text": AWKWARD})),
+        chart("web", json!({"text": AWKWARD, "raw": "a\u{85}b\u{7f}"})),
         chart("db", json!({"text": PASSWORD, "extra": object("Namespace", "data")})),
     ];
     let project = project.only("helm-charts").with("extra_helm_charts", json!(charts));
@@ -53,6 +53,8 @@ pub(super) fn releases_are_installed_rolled_back_and_pruned(project: &Project, s
     project.check("apply --helm missing", 78, &["HelmUnavailable: add-on helm-charts: Release shop/web"]);
     project.check("apply", 0, &["install Release shop/web", "install Release shop/db"]);
     assert_eq!(text(), AWKWARD);
+    // YAML folds U+0085 and rejects U+007F unless they are escaped.
+    assert_eq!(server.get("/api/v1/namespaces/shop/configmaps/web")["data"]["raw"], "YcKFYn8=");
     assert_converged(&project);
 
     // The API server quotes the invalid name in its error.

@@ -1,0 +1,80 @@
+//! The YAML reader.
+//!
+//! [`parse`] reads typed fields, where the type decides what a scalar means. [`Node`] reads values without a type,
+//! such as Helm values, exactly as kubectl and helm do.
+
+mod node;
+mod scalar;
+
+pub(crate) use node::Node;
+
+use super::{expected, unknown};
+use serde::de::DeserializeOwned;
+use serde_saphyr::{Error, NonFiniteFloatPolicy, Options, RenderOptions, SnippetMode, UserMessageFormatter};
+
+/// Parses one document.
+pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    deserialize(text).map_err(|error| locate(&error, text) + &describe(&error))
+}
+
+/// Like [`parse`] for generated text, whose line numbers would be misleading.
+pub(crate) fn parse_generated<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    deserialize(text).map_err(|error| describe(&error))
+}
+
+fn deserialize<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
+    let mut options = Options::default();
+    // `Node` decides about these: `1e999` is a string to kubectl, and `.inf` an error.
+    options.non_finite_float_policy = NonFiniteFloatPolicy::AsString;
+    serde_saphyr::from_str_with_options(text, options)
+}
+
+/// Returns `line N (KEY): `.
+fn locate(error: &Error, text: &str) -> String {
+    let Some(at) = error.location() else { return String::new() };
+    let line = usize::try_from(at.line()).ok().and_then(|line| text.lines().nth(line.checked_sub(1)?));
+    let key = line.and_then(|line| line.split_once(':')).map_or("", |(key, _)| key).trim_start_matches([' ', '-', '{']);
+    // Anything else before a colon may be part of a secret value.
+    if (1..=64).contains(&key.len()) && key.chars().all(|c| c.is_ascii_alphanumeric() || "_-./".contains(c)) {
+        format!("line {} ({key}): ", at.line())
+    } else {
+        format!("line {}: ", at.line())
+    }
+}
+
+fn describe(error: &Error) -> String {
+    match error.without_snippet() {
+        Error::AliasError { error, .. } => describe(error),
+        Error::SerdeUnknownField { field, expected, .. } => unknown("field", field, expected),
+        Error::SerdeUnknownVariant { variant, expected, .. } => unknown("value", variant, expected),
+        Error::SerdeInvalidType { expected: what, .. } | Error::SerdeInvalidValue { expected: what, .. } => {
+            expected(what)
+        }
+        Error::Unexpected { expected: what, .. } | Error::InvalidScalar { ty: what, .. } => expected(what),
+        Error::ExternallyTaggedEnumExpectedScalarOrMapping { .. }
+        | Error::ExpectedStringKeyForExternallyTaggedEnum { .. }
+        | Error::UnexpectedValueForUnitEnumVariant { .. } => expected("string scalar"),
+        Error::DuplicateMappingKey { key: Some(key), .. } => format!("`{key}` is set twice; remove one of them"),
+        Error::DuplicateMappingKey { key: None, .. } => "a key is set twice; remove one of them".into(),
+        Error::MultipleDocuments { .. } => "the file has several YAML documents; combine them into one".into(),
+        Error::NullIntoString { .. } => "a value or key is missing; to use the text `null` or `~`, quote it".into(),
+        Error::UnknownAnchor { .. } => "no anchor has this name; quote a value that starts with `*`".into(),
+        Error::RecursiveReferencesRequireWeakTypes { .. } => "an anchor contains an alias of itself".into(),
+        Error::MergeValueNotMapOrSeqOfMaps { .. } => node::INVALID_MERGE.into(),
+        Error::BinaryNotUtf8 { .. } => "a !!binary value must be UTF-8 text".into(),
+        Error::TaggedScalarCannotDeserializeIntoString { .. } => "expected text; remove the `!!` tag".into(),
+        Error::Budget { .. }
+        | Error::AliasReplayCounterOverflow { .. }
+        | Error::AliasReplayLimitExceeded { .. }
+        | Error::AliasExpansionLimitExceeded { .. }
+        | Error::AliasReplayStackDepthExceeded { .. } => {
+            "the document is too large, too deeply nested or has too many aliases".into()
+        }
+        other => {
+            let mut options = RenderOptions::new(&UserMessageFormatter);
+            options.snippets = SnippetMode::Off;
+            let message = other.render_with_options(options);
+            message.split_once(" at line ").map_or(message.as_str(), |(message, _)| message).into()
+        }
+    }
+}
