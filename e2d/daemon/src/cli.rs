@@ -66,10 +66,11 @@ pub use why::WhyArgs;
 
 pub use e2d_terminal::{exit, output};
 
-use crate::config::{Draft, Refused, keys};
+use crate::config::{Draft, Given, Refused, Warning, keys};
 use clap::{Parser, Subcommand};
 use exit::{Complaint, Exit, Failure};
 use std::ffi::OsString;
+use std::sync::Once;
 
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
 #[derive(Debug, Parser)]
@@ -155,6 +156,16 @@ pub fn log_warnings(draft: &Draft) {
     for warning in draft.warnings() {
         tracing::warn!(what = warning.message, hint = warning.hint, %reason, "configuration warning");
     }
+}
+
+/// Prints a client command's configuration warnings, once even if it reads the configuration several times.
+fn print_warnings(given: &Given) {
+    static PRINTED: Once = Once::new();
+    PRINTED.call_once(|| {
+        for Warning { message, hint } in given.suspicious_values() {
+            output::note(&format!("warning: {}: {message}; {hint}", crate::status::code::Code::ConfigWarning));
+        }
+    });
 }
 
 /// Reports every configuration problem. The failure is retryable only if all of them are.

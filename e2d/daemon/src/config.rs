@@ -21,6 +21,7 @@ mod resolve;
 mod route;
 pub mod span;
 pub mod store;
+mod suspicious;
 pub mod value;
 
 pub use file::{ConfigFile, MAX_SIZE_BYTES};

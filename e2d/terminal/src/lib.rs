@@ -1,9 +1,11 @@
 //! Command-line conventions shared by `e2d` and `control-plane`: [`exit`] codes and error reports, table and JSON
-//! [`output`], [`spelling`] suggestions, the [`version`] and the generated CLI [`mod@reference`].
+//! [`output`], [`spelling`] suggestions, checks for [`stray`] text, the [`version`] and the generated CLI
+//! [`mod@reference`].
 
 mod code;
 pub mod exit;
 pub mod output;
 pub mod reference;
 pub mod spelling;
+pub mod stray;
 pub mod version;

@@ -52,6 +52,7 @@ impl EnvArgs {
     pub fn carry_out(&self) -> Result<(), Failure> {
         let given = self.site.given(std::env::vars_os()).read_file().map_err(config::Refused::from)?;
         let mut reach = config::reach(&given)?;
+        super::print_warnings(&given);
         let socket = self.site.socket(&reach.site);
         let endpoints = match rpc::block_on(rpc::status(&socket)) {
             Ok(reply) => {

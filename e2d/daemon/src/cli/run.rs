@@ -28,7 +28,8 @@ impl RunArgs {
 
     /// Parses these flags, the environment and the configuration file.
     pub(super) fn draft(&self) -> Result<Draft, Refused> {
-        config::parse(&self.given(false, std::env::vars_os()).read_file()?)
+        let given = self.given(false, std::env::vars_os()).read_file()?;
+        config::parse(&given).inspect(|_| super::print_warnings(&given))
     }
 }
 

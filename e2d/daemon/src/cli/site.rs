@@ -28,7 +28,8 @@ impl SiteArgs {
 
     /// Resolves the data directory, backup store and etcd binaries. Reads the configuration file, if any.
     pub fn site(&self, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Result<Site, Refused> {
-        config::site(&self.given(environment).read_file()?)
+        let given = self.given(environment).read_file()?;
+        config::site(&given).inspect(|_| super::print_warnings(&given))
     }
 
     /// The daemon's socket.

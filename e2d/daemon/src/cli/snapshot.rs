@@ -102,6 +102,7 @@ impl StoreArgs {
         let is_named = is_store_named(&flags, &environment)?;
         let given = Given::new(flags, environment).read_file().map_err(Refused::from)?;
         let site = config::site(&given)?;
+        super::print_warnings(&given);
         if is_named {
             return Ok(site);
         }

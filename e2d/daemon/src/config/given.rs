@@ -8,6 +8,7 @@ use super::file::{ConfigFile, Entry};
 use super::key::{Decl, Key, Shape};
 use super::keys;
 use super::problem::{Fault, Origin, Problem, Warning};
+use super::suspicious;
 use e2d_terminal::spelling;
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
@@ -20,6 +21,7 @@ pub struct Given {
     flags: Vec<(String, OsString)>,
     variables: Vec<(OsString, OsString)>,
     file: Option<ConfigFile>,
+    aws_warnings: Vec<Warning>,
 }
 
 /// The texts that were said for one key, each with its place; never empty.
@@ -32,10 +34,11 @@ impl Given {
         environment: impl IntoIterator<Item = (OsString, OsString)>,
     ) -> Self {
         let ours = |name: &OsStr| name.as_encoded_bytes().starts_with(PREFIX.as_bytes());
-        let mut variables: Vec<_> =
-            environment.into_iter().filter(|(name, value)| ours(name) && !value.is_empty()).collect();
+        let (mut variables, others): (Vec<_>, Vec<_>) =
+            environment.into_iter().partition(|(name, value)| ours(name) && !value.is_empty());
         variables.sort();
-        Self { flags: flags.into_iter().collect(), variables, file: None }
+        let aws_warnings = others.iter().filter_map(|(name, value)| suspicious::aws_variable(name, value)).collect();
+        Self { flags: flags.into_iter().collect(), variables, file: None, aws_warnings }
     }
 
     /// Takes a configuration file.
@@ -84,6 +87,18 @@ impl Given {
     /// What the file says, if there is one, and everything in it that no key has.
     pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<Problem>), Problem> {
         self.file.as_ref().map_or(Ok((Vec::new(), Vec::new())), ConfigFile::entries)
+    }
+
+    /// Returns a warning for each value in effect that is unlikely to be meant.
+    pub(crate) fn suspicious_values(&self) -> Vec<Warning> {
+        let (entries, _) = self.entries().unwrap_or_default();
+        let mut warnings = Vec::new();
+        for key in keys::all() {
+            let values = self.said(key, &entries).ok().flatten().unwrap_or_default();
+            warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
+        }
+        warnings.extend_from_slice(&self.aws_warnings);
+        warnings
     }
 
     /// A warning for each variable of ours that no key has.

@@ -6,6 +6,7 @@
 use super::key::{Decl, Effect};
 use super::route::RouteError;
 use e2d_etcd::launch::ExtraError;
+use e2d_terminal::stray;
 use std::fmt;
 use std::path::PathBuf;
 
@@ -215,7 +216,10 @@ impl Problem {
         let shown = shown(key, text);
         let hint = fault.hint.unwrap_or_else(|| match key.effect {
             Effect::Later(hint) | Effect::Gone(hint) => hint.to_owned(),
-            Effect::Works => example(key, &origin),
+            Effect::Works => match stray::find(text) {
+                Some(stray) => format!("the value {stray}; {}, {}", stray.fix(), example(key, &origin)),
+                None => example(key, &origin),
+            },
         });
         let reason = fault.reason;
         if fault.unsupported {
@@ -299,7 +303,7 @@ pub struct Warning {
 
 /// How a value is repeated in a message: never when the key is secret, without a URL's credentials,
 /// quoted, and cut.
-fn shown(key: &Decl, text: &str) -> String {
+pub(super) fn shown(key: &Decl, text: &str) -> String {
     if key.secret {
         return "<hidden>".into();
     }

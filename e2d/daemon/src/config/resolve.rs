@@ -43,7 +43,7 @@ pub fn parse(given: &Given) -> Result<Draft, Refused> {
         let _ = reader.optional(key);
     }
     let draft = reader.finish(draft)?;
-    Ok(Draft { warnings: given.unknown_variables(), ..draft })
+    Ok(Draft { warnings: [given.unknown_variables(), given.suspicious_values()].concat(), ..draft })
 }
 
 /// Understands only where this node's data, store and programs are, for the verbs that work beside

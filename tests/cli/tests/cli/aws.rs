@@ -6,7 +6,9 @@ use serde_json::{Value, json};
 
 fn statements(flags: &str) -> Value {
     let ended = e2d(&["generate", "iam-policy"].into_iter().chain(flags.split(' ')).collect::<Vec<_>>());
-    assert_eq!((ended.code, ended.stderr.as_str()), (0, ""));
+    // A name with `${...}` is valid, but looks like an unexpanded variable.
+    let warnings = usize::from(flags.contains("${"));
+    assert_eq!((ended.code, ended.stderr.lines().count()), (0, warnings), "{ended:#?}");
     serde_json::from_str::<Value>(&ended.stdout).unwrap()["Statement"].take()
 }
 

@@ -1,0 +1,47 @@
+//! Warns about values that are valid but unlikely to be meant, such as a path that ends in a comment.
+//!
+//! Such a value is still used as it is: a backup store or data directory may already exist under that name.
+
+use super::key::Decl;
+use super::keys;
+use super::problem::{Origin, Warning, shown};
+use e2d_terminal::stray;
+use std::ffi::OsStr;
+
+/// Checks one value of a key.
+pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning> {
+    let is_store = key.name == keys::SNAPSHOT_URL.decl.name;
+    let (problem, fix) = match stray::find(text) {
+        Some(stray) => (stray.to_string(), stray.fix()),
+        None if is_store && text.contains(['?', '#']) => {
+            ("has a query or fragment".into(), "remove it, and set AWS options with AWS_* variables")
+        }
+        None => return None,
+    };
+    let caution = if is_store {
+        "; that selects another backup store, so first copy any existing backups there"
+    } else if key.name == keys::DATA_DIR.decl.name {
+        "; that selects another directory, so first stop e2d and move any existing data there"
+    } else {
+        ""
+    };
+    Some(Warning {
+        message: format!(
+            "{} = {} ({origin}) {problem}, which is used as part of the value",
+            key.name,
+            shown(key, text)
+        ),
+        hint: format!("{fix}{caution}"),
+    })
+}
+
+/// Checks a variable of the AWS SDK, which is usually set in the same file. Its value may be secret.
+pub(super) fn aws_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
+    let name = name.to_str().filter(|name| name.starts_with("AWS_"))?;
+    // The SDK expands `~` in the paths of its configuration files.
+    let stray = stray::find(value.to_str()?.trim_start_matches("~/"))?;
+    Some(Warning {
+        message: format!("variable {name} {stray}, which is used as part of the value"),
+        hint: stray.fix().into(),
+    })
+}
