@@ -8,6 +8,7 @@ mod datadog;
 mod dns;
 mod doctor;
 mod down;
+mod facts;
 mod generate;
 mod host_dns;
 mod init;

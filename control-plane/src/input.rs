@@ -2,6 +2,7 @@
 //!
 //! Errors give the line and key but never quote a value, because it may be secret.
 
+pub(crate) mod json;
 pub(crate) mod yaml;
 
 use camino::Utf8Path;
@@ -40,7 +41,7 @@ fn decode(mut bytes: Vec<u8>) -> Result<String, String> {
 }
 
 /// Describes an unknown field or value, with a spelling suggestion.
-fn unknown(kind: &str, word: &str, known: &[&str]) -> String {
+pub(crate) fn unknown(kind: &str, word: &str, known: &[&str]) -> String {
     match nearest(word, known.iter().copied()) {
         Some(meant) => format!("unknown {kind} `{word}`; did you mean `{meant}`?"),
         None => format!("unknown {kind} `{word}`; expected one of: {}", known.join(", ")),

@@ -71,7 +71,7 @@ pub(super) fn read_cluster_file(path: &Utf8Path) -> Result<ClusterFile, Failure>
     Ok(file)
 }
 
-fn warn(path: &Utf8Path, warnings: &[String]) {
+pub(super) fn warn(path: &Utf8Path, warnings: &[String]) {
     for warning in warnings {
         output::note(&format!("warning: {}: {path}: {warning}", Code::SuspiciousValue));
     }

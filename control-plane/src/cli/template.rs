@@ -9,7 +9,6 @@ use clap::{Args, ValueEnum};
 use control_plane_stack::{Error, Facts, backups_template, cluster_template, key_template};
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
-use serde::Deserialize;
 
 /// Arguments of `template`.
 #[derive(Debug, Args)]
@@ -39,13 +38,6 @@ enum Stack {
     Backups,
 }
 
-/// The other top-level keys of the file belong to `addons`.
-#[derive(Deserialize)]
-struct FactsFile {
-    account_id: String,
-    stack: Facts,
-}
-
 impl TemplateArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
@@ -63,15 +55,10 @@ impl TemplateArgs {
 }
 
 fn read_facts(path: &Utf8Path) -> Result<Facts, Failure> {
-    let read = || -> std::io::Result<FactsFile> {
-        Ok(serde_json::from_str(crate::input::load(path)?.trim_start_matches('\u{feff}'))?)
-    };
-    let FactsFile { account_id, stack } = read().map_err(|error| {
-        let error = Error::Invalid(format!("cannot read facts file {path}: {error}"));
-        Failure::with_hint(Exit::BadConfiguration, error, "docs/reference/facts.json is an example")
+    super::facts::for_stack(path).map_err(|problem| {
+        Failure::with_hint(Exit::BadConfiguration, Error::Invalid(problem), "docs/reference/facts.json is an example")
             .reason(Code::InvalidFactsFile)
-    })?;
-    Ok(Facts { account_id, ..stack })
+    })
 }
 
 /// Applies the IDs in the cluster file, as discovery does for `up`.

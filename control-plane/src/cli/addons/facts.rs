@@ -6,15 +6,9 @@ use crate::discovery;
 use addons::{Code, Error, Facts};
 use anyhow::Context as _;
 use camino::Utf8Path;
-use std::io::{BufReader, Read};
-
-const MAX_FACTS_BYTES: u64 = 1024 * 1024;
 
 pub(super) fn from_file(path: &Utf8Path) -> Result<Facts, Error> {
-    let read = || -> std::io::Result<Facts> {
-        Ok(serde_json::from_reader(BufReader::new(std::fs::File::open(path)?.take(MAX_FACTS_BYTES)))?)
-    };
-    read().map_err(|error| Error::new(Code::AddonConfigInvalid, format!("failed to read facts file {path}: {error}")))
+    crate::cli::facts::for_addons(path).map_err(|problem| Error::new(Code::AddonConfigInvalid, problem))
 }
 
 pub(super) async fn from_stack(file: &ClusterFile, cluster: &Cluster) -> anyhow::Result<Facts> {

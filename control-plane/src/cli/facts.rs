@@ -1,0 +1,47 @@
+//! Reads the facts file of `template` and `addons`.
+
+use super::config::warn;
+use crate::input::{self, json};
+use camino::Utf8Path;
+use e2d_terminal::spelling::nearest;
+use serde::Deserialize;
+use serde_json::{Map, Value, json};
+
+/// The part of the file that `template` reads.
+#[derive(Deserialize)]
+struct StackFields {
+    account_id: String,
+    stack: control_plane_stack::Facts,
+}
+
+pub(super) fn for_addons(path: &Utf8Path) -> Result<addons::Facts, String> {
+    read(path).and_then(json::convert).map_err(|problem| describe(path, &problem))
+}
+
+pub(super) fn for_stack(path: &Utf8Path) -> Result<control_plane_stack::Facts, String> {
+    let StackFields { account_id, stack } =
+        read(path).and_then(json::convert).map_err(|problem| describe(path, &problem))?;
+    Ok(control_plane_stack::Facts { account_id, ..stack })
+}
+
+fn describe(path: &Utf8Path, problem: &str) -> String {
+    format!("cannot read facts file {path}: {problem}")
+}
+
+/// Refuses a misspelled top-level key, and drops any other unknown one, such as `_comment`, with a warning.
+fn read(path: &Utf8Path) -> Result<Value, String> {
+    let Value::Object(mut fields) = json::parse(&input::load(path).map_err(|error| error.to_string())?)? else {
+        return Err("expected a JSON object".into());
+    };
+    let defaults = json!(addons::Facts::default());
+    let names = defaults.as_object().into_iter().flat_map(Map::keys);
+    let known: Vec<&str> = names.map(String::as_str).chain(["stack"]).collect();
+    for key in fields.keys().filter(|key| !known.contains(&key.as_str())) {
+        if nearest(key, known.iter().copied()).is_some() {
+            return Err(input::unknown("field", key, &known));
+        }
+        warn(path, &[format!("unknown field `{key}` is ignored")]);
+    }
+    fields.retain(|key, _| known.contains(&key.as_str()));
+    Ok(fields.into())
+}
