@@ -21,6 +21,7 @@ mod maintenance;
 mod node_controller;
 mod outputs;
 mod pool;
+mod preview;
 mod secrets;
 mod status;
 mod target;
@@ -54,7 +55,7 @@ pub enum Verb {
     /// Print a cluster's CloudFormation template without contacting AWS
     Template(template::TemplateArgs),
     /// Show what `up` would change in AWS
-    Plan(up::PlanArgs),
+    Plan(preview::PreviewArgs),
     /// Create or update a cluster on AWS, install its add-ons and write its kubeconfigs
     Up(up::UpArgs),
     /// Print a deployed cluster's endpoint, roles and resource IDs

@@ -10,6 +10,7 @@ mod datadog;
 mod defaults;
 mod old;
 mod page;
+mod placeholders;
 mod read;
 mod stack;
 

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 pub(super) fn missing(fact: &str) -> Error {
     Error::invalid(format!(
-        "fact `{fact}` is not set; pass it with --facts FILE, or set `addons.aws: false` outside AWS"
+        "fact `{fact}` is not set; pass it with --facts FILE, preview with `render --placeholders`, or set \
+         `addons.aws: false` outside AWS"
     ))
 }
 

@@ -2,7 +2,7 @@
 
 mod apply;
 mod facts;
-mod failure;
+pub(super) mod failure;
 mod print;
 mod run;
 
@@ -39,10 +39,11 @@ pub struct AddonsArgs {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// List the add-ons, whether each is enabled, and their images
-    #[command(after_help = "Example:\n  control-plane addons list --cluster tools")]
+    #[command(after_help = "Example:\n  control-plane addons list")]
     List(Output),
     /// Print the manifests as YAML without contacting the cluster
-    #[command(after_help = "Example:\n  control-plane addons render --facts facts.json > addons.yaml")]
+    #[command(after_help = "Examples:\n  control-plane addons render --placeholders > addons.yaml\n  \
+        control-plane addons render --facts facts.json > addons.yaml")]
     Render {
         /// Kubernetes version, which selects the kube-proxy and autoscaler images [default: the cluster file's]
         #[arg(long, value_name = "VERSION")]
@@ -50,6 +51,9 @@ enum Command {
         /// Include Secrets that have data
         #[arg(long)]
         show_secrets: bool,
+        /// Use placeholder IDs instead of a facts file; the result is for review, not for kubectl apply
+        #[arg(long, conflicts_with = "facts")]
+        placeholders: bool,
     },
     /// Show what apply would change, using a server-side dry run
     #[command(after_help = "Example:\n  control-plane addons plan --kubeconfig admin.yaml")]

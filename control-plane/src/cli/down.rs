@@ -11,7 +11,7 @@ use std::time::Duration;
 #[derive(Debug, Args)]
 #[command(after_help = "Keeps the backups, the secrets and the KMS key, from which `control-plane up` restores the \
     cluster. Never deletes workers or persistent volumes. Safe to interrupt and run again.\n\n\
-    Example:\n  control-plane down --cluster tools")]
+    Example:\n  control-plane down")]
 pub struct DownArgs {
     #[command(flatten)]
     target: TargetArgs,

@@ -48,7 +48,10 @@ impl InitArgs {
             Failure::advise(code.error(message), "pass another path with --file").reason(code)
         })?;
         let edit = if self.subnet_ids.is_empty() { "set `subnet_ids` in it, then " } else { "" };
-        output::note(&format!("Wrote {path}. Next: {edit}run `control-plane plan --file {path}`"));
+        let plan = format!("control-plane plan --file {path}");
+        output::note(&format!(
+            "Wrote {path}. To preview it without AWS, run `{plan} --offline`. Next: {edit}run `{plan}`"
+        ));
         Ok(())
     }
 

@@ -3,6 +3,7 @@
 use super::boot::pick;
 use super::config::read_cluster_file;
 use super::failed;
+use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::deployed::Target;
 use camino::Utf8PathBuf;
@@ -24,10 +25,16 @@ pub(super) struct TargetArgs {
 }
 
 impl TargetArgs {
-    /// Reads the cluster file, connects to AWS and runs a command.
-    pub(super) fn run<T>(&self, command: impl AsyncFnOnce(Target) -> anyhow::Result<T>) -> Result<T, Failure> {
+    /// Reads the cluster file and selects the cluster.
+    pub(super) fn read(&self) -> Result<(ClusterFile, Cluster), Failure> {
         let file = read_cluster_file(&self.file)?;
         let cluster = pick(&self.file, &file, self.cluster.as_deref())?.1.clone();
+        Ok((file, cluster))
+    }
+
+    /// Reads the cluster file, connects to AWS and runs a command.
+    pub(super) fn run<T>(&self, command: impl AsyncFnOnce(Target) -> anyhow::Result<T>) -> Result<T, Failure> {
+        let (file, cluster) = self.read()?;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let target = runtime.block_on(Target::connect(file, cluster)).map_err(failed)?;
         let result = runtime.block_on(command(target));

@@ -12,7 +12,8 @@ use e2d_terminal::output;
 
 /// Arguments of `template`.
 #[derive(Debug, Args)]
-#[command(after_help = "Example:\n  control-plane template --cluster tools --facts facts.json > template.json")]
+#[command(after_help = "Examples:\n  control-plane template --placeholders > template.json\n  \
+    control-plane template --facts facts.json > template.json")]
 pub struct TemplateArgs {
     /// Path to the cluster file
     #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
@@ -21,8 +22,11 @@ pub struct TemplateArgs {
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
     /// JSON file with the AWS account, VPC, subnets and AMI
-    #[arg(long, value_name = "FILE")]
-    facts: Utf8PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "placeholders")]
+    facts: Option<Utf8PathBuf>,
+    /// Use placeholder IDs instead of a facts file; the result is for review, not for deployment
+    #[arg(long, conflicts_with = "facts")]
+    placeholders: bool,
     /// Stack to print
     #[arg(long, value_enum, default_value = "cluster")]
     stack: Stack,
@@ -43,7 +47,10 @@ impl TemplateArgs {
         let file = read_cluster_file(&self.file)?;
         let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let config = file.stack(cluster).map_err(failure)?;
-        let facts = with_overrides(read_facts(&self.facts)?, &file).map_err(failure)?;
+        let facts = match &self.facts {
+            Some(path) => with_overrides(read_facts(path)?, &file).map_err(failure)?,
+            None => file.placeholder_stack_facts(&config),
+        };
         facts.check(&config).map_err(failure)?;
         let template = match self.stack {
             Stack::Cluster => cluster_template(&config, &facts).map_err(failure)?,

@@ -18,10 +18,10 @@ use std::time::Duration;
 /// Arguments of `plan`, which `up` also accepts.
 #[derive(Debug, Args)]
 #[command(after_help = "Covers AWS resources and secrets; `control-plane addons plan` covers the add-ons.\n\n\
-    Example:\n  control-plane plan --cluster tools")]
-pub struct PlanArgs {
+    Examples:\n  control-plane plan --offline\n  control-plane plan")]
+pub(super) struct PlanArgs {
     #[command(flatten)]
-    target: TargetArgs,
+    pub(super) target: TargetArgs,
     /// Directory with the e2d and control-plane binaries to install [default: this binary's directory]
     #[arg(long, value_name = "DIR")]
     package: Option<Utf8PathBuf>,
@@ -42,7 +42,7 @@ pub struct PlanArgs {
 /// Arguments of `up`.
 #[derive(Debug, Args)]
 #[command(after_help = "Safe to interrupt and run again. Never replaces a running controller or resumes a paused \
-    cluster; see `roll` and `resume`.\n\nExample:\n  control-plane up --cluster tools --yes")]
+    cluster; see `roll` and `resume`.\n\nExample:\n  control-plane up --yes")]
 pub struct UpArgs {
     #[command(flatten)]
     plan: PlanArgs,

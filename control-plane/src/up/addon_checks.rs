@@ -2,7 +2,7 @@
 
 use crate::deployed::Target;
 use crate::error::Reported;
-use addons::{Action, Api, Conflicts, Connection, Facts, Helm, Input, Scope};
+use addons::{Action, Api, Conflicts, Connection, Helm, Input, Scope};
 use anyhow::Result;
 use e2d_terminal::exit::{Exit, Failure};
 use std::time::Duration;
@@ -10,21 +10,7 @@ use std::time::Duration;
 /// Renders the add-ons with placeholder IDs, so that a bad value is reported before any resource exists.
 pub(crate) fn validate_addons(target: &Target) -> Result<()> {
     let Target { file, cluster, names, account, .. } = target;
-    let role = |name: &str| format!("arn:{}:iam::{account}:role/placeholder-{name}", names.partition());
-    let roles = ["cluster-autoscaler", "ebs-csi", "node-termination-handler"].map(|name| (name.to_owned(), role(name)));
-    let facts = Facts {
-        account_id: Some(account.clone()),
-        pod_subnets: [(format!("{}a", names.region), "subnet-0".to_owned())].into(),
-        pod_security_groups: vec!["sg-0".into()],
-        bootstrap_role_arn: Some(role("bootstrap")),
-        admin_role_arn: Some(role("admin")),
-        sso_admin_role_arn: file.sso_admin_role_arn.clone(),
-        addon_role_arns: roles.into(),
-        termination_queue_url: Some("https://placeholder.invalid".into()),
-        cni_registry: file.cni_registry.clone(),
-        ..Facts::default()
-    };
-    let mut input = file.addons(cluster, facts);
+    let mut input = file.addons(cluster, file.placeholder_addon_facts(names, Some(account)));
     // A patch may select an object that depends on the real facts, such as one zone's `ENIConfig`.
     input.settings.patches.clear();
     let hint = "set or fix the value in the cluster file; nothing was changed";

@@ -3,7 +3,7 @@
 use addons::{Code, Error};
 use e2d_terminal::exit::{Exit, Failure};
 
-pub(super) fn failure(error: Error) -> Failure {
+pub(in crate::cli) fn failure(error: Error) -> Failure {
     let code = error.code;
     let (exit, hint) = match code {
         Code::AddonConfigInvalid => (Exit::BadConfiguration, "fix the cluster file or facts file; nothing was changed"),

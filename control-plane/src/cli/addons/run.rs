@@ -21,6 +21,9 @@ impl AddonsArgs {
             None if is_online && cluster.addons.aws => {
                 runtime.block_on(facts::from_stack(&file, cluster)).map_err(failed)?
             }
+            None if matches!(self.command, Command::Render { placeholders: true, .. }) && cluster.addons.aws => {
+                file.placeholder_addon_facts(&file.names(cluster).map_err(|error| failed(error.into()))?, None)
+            }
             None => Facts::default(),
         };
         runtime.block_on(run(self.command, file.addons(cluster, facts), connection))
@@ -36,7 +39,7 @@ async fn run(command: Command, input: Input, connection: Connection) -> Result<(
     let connect = async { Api::new(connection).await.map_err(failure) };
     match command {
         Command::List(output) => print::list(&catalog, output.format),
-        Command::Render { kubernetes_version, show_secrets } => {
+        Command::Render { kubernetes_version, show_secrets, .. } => {
             let kubernetes_version = kubernetes_version.unwrap_or(input.kubernetes_version);
             print::manifests(addons::render(&Input { kubernetes_version, ..input }).map_err(failure)?, show_secrets)
         }

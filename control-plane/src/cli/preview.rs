@@ -1,0 +1,87 @@
+//! `control-plane plan`, and its `--offline` preview of a new cluster.
+
+use super::addons::failure::failure as addon_failure;
+use super::template::failure;
+use super::up::PlanArgs;
+use crate::cloudformation::Layer;
+use crate::cluster::{Cluster, ClusterFile};
+use clap::Args;
+use control_plane_stack::{Config, Error, Template, backups_template, cluster_template, key_template};
+use e2d_terminal::exit::Failure;
+use e2d_terminal::output::{self, Table};
+use serde_json::{Map, json};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Arguments of `plan`.
+#[derive(Debug, Args)]
+pub struct PreviewArgs {
+    #[command(flatten)]
+    plan: PlanArgs,
+    /// Show what a first `up` would create, without contacting AWS
+    #[arg(long)]
+    offline: bool,
+}
+
+impl PreviewArgs {
+    pub(super) fn run(self) -> Result<(), Failure> {
+        if !self.offline {
+            return self.plan.run();
+        }
+        let (file, cluster) = self.plan.target.read()?;
+        let (config, templates) = render_stacks(&file, &cluster).map_err(failure)?;
+        let addons = render_addons(&file, &cluster).map_err(addon_failure)?;
+        let Config { names, controller_count, instance_type, root_volume_gib, kubernetes_version, .. } = &config;
+        let mut resources = Table::new(&["STACK", "RESOURCE TYPE", "COUNT"]);
+        for (layer, template) in Layer::ALL.into_iter().zip(&templates) {
+            for (kind, count) in count_resources(template) {
+                resources.row([layer.stack(names), kind, count.to_string()]);
+            }
+        }
+        let mut installed: BTreeSet<String> = addons.objects.into_iter().map(|object| object.addon).collect();
+        installed.extend(addons.charts.iter().map(|chart| format!("{} (Helm chart)", chart.name)));
+        let mut summary = Table::new(&["Cluster:", &format!("{} in {}", names.cluster, names.region)]);
+        for (label, value) in [
+            ("Endpoint:", format!("https://{}:{}", config.endpoint, config.api_port)),
+            ("Controllers:", format!("{controller_count} x {instance_type} with {root_volume_gib} GiB")),
+            ("Kubernetes:", kubernetes_version.clone()),
+            ("Add-ons:", installed.into_iter().collect::<Vec<_>>().join(", ")),
+        ] {
+            summary.row([label.into(), value]);
+        }
+        output::print(&format!("{}\n{}", summary.wrapped(), resources.text()))?;
+        output::note(
+            "nothing was looked up in AWS; this assumes private subnets, and no hosted zone unless the file names one. \
+             For details, run `control-plane template --placeholders` and `control-plane addons render --placeholders`",
+        );
+        Ok(())
+    }
+}
+
+/// Renders the templates of [`Layer::ALL`] with placeholder IDs.
+pub(super) fn render_stacks(file: &ClusterFile, cluster: &Cluster) -> Result<(Config, [Template; 3]), Error> {
+    let config = file.stack(cluster)?;
+    let facts = file.placeholder_stack_facts(&config);
+    facts.check(&config)?;
+    let account = &facts.account_id;
+    let templates =
+        [backups_template(&config, account), key_template(&config, account), cluster_template(&config, &facts)?];
+    Ok((config, templates))
+}
+
+/// Renders the add-ons, with placeholder IDs if the file names an AWS environment.
+pub(super) fn render_addons(file: &ClusterFile, cluster: &Cluster) -> Result<addons::Rendered, addons::Error> {
+    let facts = file.names(cluster).map(|names| file.placeholder_addon_facts(&names, None));
+    let mut input = file.addons(cluster, facts.unwrap_or_default());
+    // These are named after the real zones.
+    input.settings.patches.retain(|patch| !patch.object.starts_with("ENIConfig "));
+    addons::check_credentials(&addons::catalog(&input.settings)?, &input.settings)?;
+    addons::render(&input)
+}
+
+fn count_resources(template: &Template) -> BTreeMap<String, usize> {
+    let mut counts = BTreeMap::new();
+    for resource in json!(template)["Resources"].as_object().into_iter().flat_map(Map::values) {
+        *counts.entry(resource["Type"].as_str().unwrap_or_default().to_owned()).or_default() += 1;
+    }
+    counts
+}

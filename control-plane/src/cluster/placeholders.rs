@@ -1,0 +1,60 @@
+//! Stand-ins for the IDs that come from AWS, so that a cluster can be rendered and validated offline.
+
+use super::ClusterFile;
+use control_plane_stack::components::Download;
+use control_plane_stack::{Config, Facts, Image, Names, Subnet};
+use ipnet::{IpNet, Ipv4Net};
+use std::net::Ipv4Addr;
+
+const ACCOUNT: &str = "000000000000";
+/// Reserved for documentation, so it overlaps no real network.
+const VPC_CIDR: IpNet = IpNet::V4(Ipv4Net::new_assert(Ipv4Addr::new(203, 0, 113, 0), 24));
+
+impl ClusterFile {
+    /// Facts for the stack templates. IDs that the file sets are kept, and its subnets are assumed to be in different zones.
+    pub(crate) fn placeholder_stack_facts(&self, config: &Config) -> Facts {
+        let subnets: Vec<Subnet> = subnets(&self.subnet_ids, config.controller_count)
+            .map(|(zone, id)| Subnet { id, zone, public: false })
+            .collect();
+        let route_table = |subnet: &Subnet| (subnet.zone.clone(), vec![format!("rtb-placeholder{}", subnet.zone)]);
+        let image = self.ami_id.clone().unwrap_or_else(|| "ami-placeholder".into());
+        Facts {
+            account_id: ACCOUNT.into(),
+            vpc_id: self.vpc_id.clone().unwrap_or_else(|| "vpc-placeholder".into()),
+            vpc_cidrs: vec![VPC_CIDR],
+            route_tables: subnets.iter().map(route_table).collect(),
+            subnets,
+            hosted_zone_id: self.hosted_zone_id.clone(),
+            image: Image { id: image, root_device: "/dev/xvda".into(), ..Image::default() },
+            package: Download { url: "s3://placeholder/package.tar".into(), sha256: "0".repeat(64) },
+            ..Facts::default()
+        }
+    }
+
+    /// Facts for the add-ons.
+    pub(crate) fn placeholder_addon_facts(&self, names: &Names, account: Option<&str>) -> addons::Facts {
+        let account = account.unwrap_or(ACCOUNT);
+        let role = |name: &str| format!("arn:{}:iam::{account}:role/placeholder-{name}", names.partition());
+        let roles = ["cluster-autoscaler", "ebs-csi", "node-termination-handler"];
+        addons::Facts {
+            account_id: Some(account.into()),
+            pod_subnets: subnets(&[], 3).map(|(zone, id)| (format!("{}{zone}", names.region), id)).collect(),
+            pod_security_groups: vec!["sg-placeholder".into()],
+            bootstrap_role_arn: Some(role("bootstrap")),
+            admin_role_arn: Some(role("admin")),
+            sso_admin_role_arn: self.sso_admin_role_arn.clone(),
+            addon_role_arns: roles.map(|name| (name.to_owned(), role(name))).into(),
+            termination_queue_url: Some("https://placeholder.invalid".into()),
+            cni_registry: self.cni_registry.clone(),
+            ..addons::Facts::default()
+        }
+    }
+}
+
+/// Pairs zone letters with the subnets in `ids`, or with `count` placeholders if there are none.
+fn subnets(ids: &[String], count: usize) -> impl Iterator<Item = (String, String)> {
+    let zones = ('a'..='z').take(if ids.is_empty() { count } else { ids.len() }).enumerate();
+    zones.map(|(index, zone)| {
+        (zone.to_string(), ids.get(index).cloned().unwrap_or_else(|| format!("subnet-placeholder{zone}")))
+    })
+}
