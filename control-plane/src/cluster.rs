@@ -12,7 +12,9 @@ mod old;
 mod page;
 mod placeholders;
 mod read;
+mod ssh_key;
 mod stack;
+mod suspicious;
 
 pub use check::Problem;
 pub(crate) use check::is_domain;

@@ -1,5 +1,6 @@
 //! A machine's identity, from EC2 instance metadata or a machine file.
 
+use crate::cluster::is_domain;
 use control_plane_aws::Identity;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -59,6 +60,11 @@ pub(crate) fn is_part(text: &str) -> bool {
     let is_end = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
     let bytes = text.as_bytes();
     bytes.len() <= 63 && bytes.iter().copied().all(inner) && is_end(bytes.first()) && is_end(bytes.last())
+}
+
+/// Whether `key` is a valid key of a label, annotation or taint.
+pub(crate) fn is_label_key(key: &str) -> bool {
+    key.split_once('/').map_or_else(|| is_part(key), |(prefix, name)| is_domain(prefix) && is_part(name))
 }
 
 /// What the cloud knows of a machine.

@@ -17,7 +17,7 @@ use control_plane_aws::Identity;
 use e2d_pki::Owner;
 use e2d_pki::cluster::Program;
 use e2d_terminal::exit::{Exit, Failure};
-use e2d_terminal::output;
+use e2d_terminal::{output, stray};
 use jiff::Timestamp;
 use nix::unistd::User;
 use std::collections::BTreeMap;
@@ -87,6 +87,9 @@ impl BootArgs {
     pub(super) fn carry_out(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
         let (name, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
+        if let Some(stray) = self.backups.as_deref().and_then(stray::find) {
+            output::note(&format!("warning: {}: --backups {stray}; {}", Code::SuspiciousValue, stray.fix()));
+        }
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let machine = runtime.block_on(machine(self.machine.as_deref(), &file))?;
         let secrets = runtime.block_on(self.secrets.read_for_boot(&self.root))?;

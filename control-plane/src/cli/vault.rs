@@ -8,9 +8,10 @@ use control_plane_aws::Parameters;
 use control_plane_services::PoolKey;
 use e2d_pki::vault::{Folder, Vault};
 use e2d_terminal::exit::Failure;
-use e2d_terminal::output;
+use e2d_terminal::{output, stray};
 use std::convert::Infallible;
 use std::str::FromStr;
+use std::sync::Once;
 use zeroize::Zeroizing;
 
 /// What a path in AWS Systems Manager begins with.
@@ -96,7 +97,25 @@ impl VaultPlace {
         Err(Failure::advise(error, hint).reason(code))
     }
 
+    /// Describes a location that is valid but unlikely to be meant. CA keys may already be stored there.
+    fn warning(&self) -> Option<String> {
+        let (text, is_directory) = match self {
+            Self::Folder(path) => (path.as_str(), true),
+            Self::Parameters(path) => (path.as_str(), false),
+        };
+        if let Some(stray) = stray::find(text) {
+            return Some(format!("secret store {text:?} {stray}; {}", stray.fix()));
+        }
+        let has_scheme = text.contains("://") || text.to_ascii_lowercase().starts_with(SSM) || text.starts_with("arn:");
+        (is_directory && has_scheme)
+            .then(|| format!("secret store {text:?} is used as a local directory; Parameter Store is `ssm:/PATH`"))
+    }
+
     pub(super) async fn open(&self) -> Box<dyn Vault> {
+        static WARNED: Once = Once::new();
+        if let Some(warning) = self.warning() {
+            WARNED.call_once(|| output::note(&format!("warning: {}: {warning}", Code::SuspiciousValue)));
+        }
         match self {
             Self::Folder(folder) => Box::new(Folder(folder.clone())),
             Self::Parameters(path) => Box::new(Parameters::connect(path).await),

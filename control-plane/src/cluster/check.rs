@@ -145,7 +145,7 @@ pub(crate) fn is_domain(name: &str) -> bool {
     name.len() <= LONGEST_DOMAIN && name.split('.').all(is_label)
 }
 
-fn is_url(text: &str) -> bool {
+pub(super) fn is_url(text: &str) -> bool {
     let url = text.parse::<http::Uri>();
     url.is_ok_and(|url| {
         matches!(url.scheme_str(), Some("http" | "https")) && url.host().is_some_and(|host| !host.is_empty())

@@ -1,7 +1,7 @@
 //! Reads and validates a cluster file. Parse errors give the line and a spelling suggestion, without quoting the line.
 
 use super::check::{Problem, problems};
-use super::{Cluster, ClusterFile, common, old};
+use super::{Cluster, ClusterFile, common, old, suspicious};
 use crate::input::load;
 use crate::input::yaml::{self, Node};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -67,6 +67,7 @@ pub(crate) fn from_text(text: &str, path: &Utf8Path) -> Result<(ClusterFile, Vec
     // Each alias repeats the warnings of its anchor.
     let mut seen = BTreeSet::new();
     warnings.retain(|warning| seen.insert(warning.clone()));
+    warnings.extend(suspicious::warnings(&file));
     Ok((file, warnings))
 }
 

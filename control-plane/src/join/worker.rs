@@ -60,6 +60,12 @@ impl Worker {
         if matches!(self.credential, Credential::Role(_)) && !self.cluster.enable_iam_authenticator {
             problems.push("--role-arn requires enable_iam_authenticator".into());
         }
+        // The API server would refuse to register the Node.
+        for (index, Taint { key, effect, .. }) in self.taints.iter().enumerate() {
+            if self.taints[..index].iter().any(|other| other.key == *key && other.effect == *effect) {
+                problems.push(format!("--taint sets {key}:{effect} twice"));
+            }
+        }
         problems
     }
 

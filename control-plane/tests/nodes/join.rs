@@ -117,6 +117,7 @@ fn bad_flags_are_refused() {
     worker.join("--role-arn bootstrap", 2, "expected arn:");
     worker.join("--label node-role.kubernetes.io/control-plane=", 2, "reserved by Kubernetes");
     worker.join("--label a=b,c=d", 2, "label syntax");
+    worker.join(&format!("--role-arn {ROLE} --taint a=b:NoSchedule --taint a=c:NoSchedule"), 78, "a:NoSchedule twice");
     worker.join("--taint a=b:Never", 2, "NoExecute");
     assert!(!worker.generated("").exists());
 }

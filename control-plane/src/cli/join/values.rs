@@ -1,8 +1,7 @@
 //! Parsers for the flags of `join`.
 
-use crate::cluster::is_domain;
 use crate::controller::kubelet::Taint;
-use crate::machine::is_part;
+use crate::machine::{is_label_key, is_part};
 
 type Parsed<T> = Result<T, &'static str>;
 
@@ -13,7 +12,9 @@ pub(super) fn server(text: &str) -> Parsed<String> {
 
 pub(super) fn role_arn(text: &str) -> Parsed<String> {
     match text.splitn(6, ':').collect::<Vec<_>>()[..] {
-        ["arn", _, "iam", "", _, resource] if resource.starts_with("role/") => Ok(text.into()),
+        ["arn", _, "iam", "", _, resource] if resource.starts_with("role/") && !text.contains(char::is_whitespace) => {
+            Ok(text.into())
+        }
         _ => Err("expected arn:PARTITION:iam::ACCOUNT:role/NAME"),
     }
 }
@@ -40,6 +41,5 @@ pub(super) fn taint(text: &str) -> Parsed<Taint> {
 
 fn key_value(text: &str) -> Option<(String, String)> {
     let (key, value) = text.split_once('=').unwrap_or((text, ""));
-    let is_key = key.split_once('/').map_or_else(|| is_part(key), |(prefix, name)| is_domain(prefix) && is_part(name));
-    (is_key && (value.is_empty() || is_part(value))).then(|| (key.into(), value.into()))
+    (is_label_key(key) && (value.is_empty() || is_part(value))).then(|| (key.into(), value.into()))
 }
