@@ -3,6 +3,7 @@
 mod apply;
 mod facts;
 pub(super) mod failure;
+mod local;
 mod print;
 mod run;
 
@@ -19,9 +20,9 @@ use std::time::Duration;
 pub struct AddonsArgs {
     #[command(subcommand)]
     command: Command,
-    /// Path to the cluster file
-    #[arg(long, global = true, value_name = "FILE", default_value = "clusters.yaml", help_heading = "Cluster")]
-    file: Utf8PathBuf,
+    /// Path to the cluster file [default: clusters.yaml, or without one the cluster of `control-plane local up`]
+    #[arg(long, global = true, value_name = "FILE", help_heading = "Cluster")]
+    file: Option<Utf8PathBuf>,
     /// Cluster name; required if the file has several
     #[arg(long, global = true, value_name = "NAME", help_heading = "Cluster")]
     cluster: Option<String>,

@@ -11,7 +11,8 @@ use e2d_terminal::output::{self, Format, Table};
 /// Arguments of `local`.
 #[derive(Debug, Args)]
 #[command(after_help = "Examples:\n  control-plane local up --controllers 3\n  \
-    export KUBECONFIG=$(control-plane local kubeconfig)\n  control-plane local kill 2\n  control-plane local down")]
+    export KUBECONFIG=$(control-plane local kubeconfig)\n  control-plane addons apply\n  control-plane local kill 2\n  \
+    control-plane local down")]
 pub struct LocalArgs {
     #[command(subcommand)]
     pub verb: LocalVerb,
@@ -77,7 +78,8 @@ pub struct StatusArgs {
 
 impl LocalArgs {
     pub(super) fn carry_out(self) -> Result<(), Failure> {
-        let place = Place(camino::absolute_utf8(self.folder.unwrap_or_else(folder)).map_err(Failure::failed)?);
+        let place =
+            Place(camino::absolute_utf8(self.folder.unwrap_or_else(default_directory)).map_err(Failure::failed)?);
         let outcome = match self.verb {
             LocalVerb::Up(args) => args.setting().and_then(|setting| commands::up(&place, Some(&setting))),
             LocalVerb::Status(args) => return args.carry_out(&place),
@@ -103,8 +105,8 @@ impl LocalArgs {
     }
 }
 
-/// The folder of whoever names none.
-fn folder() -> Utf8PathBuf {
+/// The state directory to use without `--folder`.
+pub(super) fn default_directory() -> Utf8PathBuf {
     let set = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
     let state = set("XDG_STATE_HOME").or_else(|| set("HOME").map(|home| home.join(".local/state")));
     state.unwrap_or_default().join("control-plane")

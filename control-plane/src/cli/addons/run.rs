@@ -2,20 +2,40 @@
 
 use super::apply::{HELM_TIMEOUT, execute, prepare, wait};
 use super::failure::failure;
+use super::local::Local;
 use super::{AddonsArgs, Changes, Command, facts, print};
 use crate::cli::boot::pick;
 use crate::cli::config::read_cluster_file;
 use crate::cli::failed;
+use crate::cluster::{Cluster, ClusterFile};
 use addons::{Api, Code, Conflicts, Connection, Error, Facts, Helm, Input, Scope};
+use camino::Utf8Path;
 use e2d_terminal::exit::Failure;
+use e2d_terminal::output::note;
+
+const DEFAULT_FILE: &str = "clusters.yaml";
 
 impl AddonsArgs {
-    pub(in crate::cli) fn carry_out(self) -> Result<(), Failure> {
-        let file = read_cluster_file(&self.file)?;
-        let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
-        let connection = Connection { kubeconfig: self.kubeconfig, context: self.context };
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
+    pub(in crate::cli) fn carry_out(mut self) -> Result<(), Failure> {
+        let mut connection = Connection { kubeconfig: self.kubeconfig.take(), context: self.context.take() };
         let is_online = !matches!(self.command, Command::List(_) | Command::Render { .. });
+        let has_file = self.file.is_some() || Utf8Path::new(DEFAULT_FILE).exists();
+        // An exported KUBECONFIG must not change how a file is rendered, and facts describe a real account.
+        let local = Local::find(&connection, !has_file).filter(|_| !has_file || (is_online && self.facts.is_none()));
+        let (file, mut cluster) = self.read_cluster(local.as_ref().filter(|_| !has_file))?;
+        if let Some(local) = &local {
+            note(&format!(
+                "using the local control plane in {}; it has no AWS account and runs no Pods",
+                local.place.0
+            ));
+            local.adapt(&mut cluster);
+            connection.kubeconfig = Some(local.place.kubeconfig());
+            if let Command::Apply { no_wait, .. } = &mut self.command {
+                *no_wait = true;
+            }
+        }
+        let cluster = &cluster;
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(Failure::failed)?;
         let facts = match &self.facts {
             Some(path) => facts::from_file(path).map_err(failure)?,
             None if is_online && cluster.addons.aws => {
@@ -28,12 +48,27 @@ impl AddonsArgs {
         };
         runtime.block_on(run(self.command, file.addons(cluster, facts), connection))
     }
+
+    /// Reads the selected cluster, or else the one that `local` runs.
+    fn read_cluster(&self, local: Option<&Local>) -> Result<(ClusterFile, Cluster), Failure> {
+        let path = local.map_or(self.file.as_deref(), |local| local.setting.file.as_deref());
+        let file = match (path, local) {
+            (None, Some(local)) => ClusterFile::local(local.setting.port),
+            _ => read_cluster_file(path.unwrap_or(DEFAULT_FILE.into()))?,
+        };
+        // `local up` runs the first cluster of its file.
+        let first = file.clusters.first().filter(|_| local.is_some()).and_then(|cluster| file.name(cluster));
+        let name = self.cluster.as_deref().or(first.as_deref());
+        let source = if local.is_some() { "the local control plane" } else { DEFAULT_FILE };
+        let cluster = pick(path.unwrap_or(source.into()), &file, name)?.1.clone();
+        Ok((file, cluster))
+    }
 }
 
 async fn run(command: Command, input: Input, connection: Connection) -> Result<(), Failure> {
     let catalog = addons::catalog(&input.settings).map_err(failure)?;
     if let Err(problem) = addons::check_credentials(&catalog, &input.settings) {
-        e2d_terminal::output::note(&problem.to_string());
+        note(&problem.to_string());
     }
     // Lazy: the offline commands never await it.
     let connect = async { Api::new(connection).await.map_err(failure) };

@@ -1,0 +1,44 @@
+//! Points `addons` at a control plane from `control-plane local up`, which has no cluster file, AWS account or kubelet.
+
+use crate::cli::local::default_directory;
+use crate::cluster::Cluster;
+use crate::local::place::{Place, Setting};
+use addons::Connection;
+use camino::Utf8PathBuf;
+
+/// A local control plane and the options that it was started with.
+pub(super) struct Local {
+    pub(super) place: Place,
+    pub(super) setting: Setting,
+}
+
+impl Local {
+    /// Finds the local control plane whose kubeconfig is selected.
+    ///
+    /// With `may_default`, the one in the default directory counts as selected unless a kubeconfig or context is.
+    pub(super) fn find(connection: &Connection, may_default: bool) -> Option<Self> {
+        let variable = || std::env::var("KUBECONFIG").ok().filter(|paths| !paths.is_empty()).map(Utf8PathBuf::from);
+        let kubeconfig = match connection.kubeconfig.clone().or_else(variable) {
+            Some(path) => path,
+            None if may_default && connection.context.is_none() => Place(default_directory()).kubeconfig(),
+            None => return None,
+        };
+        let kubeconfig = kubeconfig.canonicalize_utf8().ok()?;
+        let place = Place(kubeconfig.parent()?.into());
+        let setting = place.setting().ok().filter(|_| place.kubeconfig() == kubeconfig)?;
+        Some(Self { place, setting })
+    }
+
+    /// Leaves out the add-ons that cannot work locally, unless the file was written for a cluster outside AWS.
+    pub(super) fn adapt(&self, cluster: &mut Cluster) {
+        let settings = &mut cluster.addons;
+        if std::mem::take(&mut settings.aws) {
+            // Without a Pod behind it, its APIService would break API discovery and namespace deletion.
+            settings.enabled.entry("metrics-server".into()).or_insert(false);
+        }
+        if settings.api_host.is_none() {
+            settings.api_host = Some("127.0.0.1".into());
+            cluster.api_port = self.setting.port;
+        }
+    }
+}
