@@ -114,7 +114,7 @@ impl Helm {
         if output.status.success() {
             return Ok(String::from_utf8_lossy(&output.stdout).into_owned());
         }
-        let message = redact(String::from_utf8_lossy(&output.stderr).trim(), values.unwrap_or(&Value::Null));
+        let message = redact(error_message(&String::from_utf8_lossy(&output.stderr)), values.unwrap_or(&Value::Null));
         Err(Error::new(Code::HelmFailed, format!("helm failed ({}): {message}", output.status)))
     }
 }
@@ -122,4 +122,22 @@ impl Helm {
 /// The arguments that name a release. They end the flags.
 fn select(release: &Id) -> [String; 3] {
     [format!("--namespace={}", release.namespace.as_deref().unwrap_or_default()), "--".into(), release.name.clone()]
+}
+
+/// Drops the warnings and progress messages that precede helm's error.
+fn error_message(stderr: &str) -> &str {
+    let start = stderr.match_indices("Error: ").map(|(at, _)| at).find(|at| *at == 0 || stderr[..*at].ends_with('\n'));
+    stderr[start.unwrap_or_default()..].trim()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn warnings_before_the_error_are_dropped() {
+        let error = "Error: UPGRADE FAILED: invalid values:\n- replicas: Error: not a number";
+        assert_eq!(error_message(&format!("level=WARN msg=\"Error: retrying\"\nPulled: web\n{error}\n")), error);
+        assert_eq!(error_message("Segmentation fault\n"), "Segmentation fault");
+    }
 }

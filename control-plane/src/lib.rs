@@ -23,6 +23,7 @@
 //! | [`cli`], [`code`] | the command line and its reason codes |
 
 pub mod boot;
+mod child_log;
 pub mod cli;
 mod client;
 mod cloudformation;

@@ -6,6 +6,7 @@
 //! single one uses the host's address and does not need root.
 
 pub mod commands;
+mod crash;
 mod machine;
 pub mod place;
 mod proxy;

@@ -187,6 +187,7 @@ impl<'a> RestartLock<'a> {
         let mut command = Command::new("e2d");
         command.args(["status", "--output", "json", "--data-dir", data.as_str()]);
         let output = process::output(&mut command, STATUS_TIMEOUT).await.map_err(|error| error.to_string())?;
-        serde_json::from_slice(&output.stdout).map_err(|error| error.to_string())
+        // The command also fails when it prints the status of an unhealthy cluster.
+        serde_json::from_slice(&output.stdout).map_err(|_| crate::child_log::failure(&output))
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! A component's effective configuration is read from its running process, so boot needs no record of earlier changes.
 
+use crate::child_log;
 use crate::code::Code;
 use crate::probe;
 use crate::progress::Progress;
@@ -43,11 +44,11 @@ pub enum UnitError {
     #[error("cannot run systemctl or journalctl")]
     NoSystemctl(#[from] io::Error),
     /// The component has failed or keeps exiting.
-    #[error("{name} has failed or is crash-looping (see `journalctl --unit {name}`); last log line: {said}")]
+    #[error("{name} has failed or is crash-looping (see `journalctl --unit {name}`): {said}")]
     Hopeless {
         /// The unit.
         name: &'static str,
-        /// The last line of its journal.
+        /// How it exited, and the cause from its journal.
         said: String,
     },
     /// The unit does not pass the generated arguments to the component.
@@ -233,7 +234,7 @@ pub(crate) async fn wait_until_ready(
         }
         let has_failed = unit.active_state == "failed" && !unit.has_pending_job;
         if has_failed || unit.restarts >= restarts + CRASH_LOOP_RESTARTS {
-            return Err(UnitError::Hopeless { name, said: last_log_line(name).await? });
+            return Err(UnitError::Hopeless { name, said: describe_failure(name, progress.elapsed()).await? });
         }
         if progress.elapsed() > READY_TIMEOUT {
             return Err(UnitError::Late(name));
@@ -242,10 +243,51 @@ pub(crate) async fn wait_until_ready(
     }
 }
 
-async fn last_log_line(name: &str) -> io::Result<String> {
+/// Describes how a unit's process exited, and the cause that it logged during the wait.
+async fn describe_failure(name: &str, waited: Duration) -> io::Result<String> {
     // Unlike `--unit`, this excludes systemd's own messages, which only report the exit.
     let filter = format!("_SYSTEMD_UNIT={name}.service");
-    let journal = Command::new("journalctl").args([&filter, "--output=cat", "--lines=1"]).output().await?;
-    let line = String::from_utf8_lossy(&journal.stdout).trim().to_owned();
-    Ok(if line.is_empty() { "(none)".into() } else { line })
+    // The unit was started before the wait began.
+    let since = format!("--since=-{}s", (waited + EXEC_TIMEOUT).as_secs());
+    let mut journal = Command::new("journalctl");
+    // With `--since`, `--lines` would select the oldest entries unless the order is reversed.
+    let journal =
+        journal.args([&filter, &since, "--output=cat", "--quiet", "--reverse", "--lines=5000"]).output().await?;
+    let log = String::from_utf8_lossy(&journal.stdout).lines().rev().collect::<Vec<_>>().join("\n");
+    let cause = child_log::cause(&log).unwrap_or_else(|| "it logged no error".into());
+    let mut show = Command::new("systemctl");
+    let properties = show.args(["show", "--property=Result,ExecMainStatus", name]).output().await?.stdout;
+    Ok(match describe_exit(&String::from_utf8_lossy(&properties)) {
+        Some(exit) => format!("{exit}; {cause}"),
+        None => cause,
+    })
+}
+
+/// Returns `None` if the unit has already been restarted, which resets these properties.
+fn describe_exit(properties: &str) -> Option<String> {
+    let property = |key: &str| properties.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('='));
+    Some(match (property("Result")?, property("ExecMainStatus")?) {
+        ("oom-kill", _) => "killed for lack of memory".into(),
+        ("timeout" | "watchdog", _) => "killed by systemd after a timeout".into(),
+        ("signal" | "core-dump", signal) => format!("killed by signal {signal}"),
+        (_, "0") => return None,
+        (_, status) => format!("exit status {status}"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_exit_is_described_only_while_systemd_remembers_it() {
+        for (result, status, expected) in [
+            ("oom-kill", 9, Some("killed for lack of memory")),
+            ("signal", 9, Some("killed by signal 9")),
+            ("exit-code", 78, Some("exit status 78")),
+            ("success", 0, None),
+        ] {
+            assert_eq!(describe_exit(&format!("Result={result}\nExecMainStatus={status}\n")).as_deref(), expected);
+        }
+    }
 }

@@ -6,7 +6,7 @@
 use super::Cause;
 use crate::cluster::{CgroupDriver, Cluster};
 use crate::controller::containerd::{CONFIG, REGISTRY_HOSTS};
-use crate::process;
+use crate::{child_log, process};
 use camino::Utf8Path;
 use std::time::Duration;
 use tokio::process::Command;
@@ -28,7 +28,7 @@ async fn dump(root: &Utf8Path) -> Result<Value, String> {
     command.args(["--config", root.join(CONFIG).as_str(), "config", "dump"]);
     let output = process::output(&mut command, DUMP_TIMEOUT).await.map_err(|error| error.to_string())?;
     if !output.status.success() {
-        return Err(String::from_utf8_lossy(&output.stderr).trim().to_owned());
+        return Err(child_log::failure(&output));
     }
     // The full error quotes its input, which can hold registry credentials.
     toml::from_str(&String::from_utf8_lossy(&output.stdout)).map_err(|error| error.message().to_owned())

@@ -1,8 +1,10 @@
 //! The local control plane commands. Each writes a request to the state directory and waits for the supervisor,
 //! reporting progress on standard error. [`Code::of`] gives the reason code of their errors.
 
+use super::crash;
 use super::place::{ControllerPicture, ORDER, Order, PICTURE, Picture, Place, SETTING, Setting};
 use super::supervisor::{PROGRAMS, find_binary, load_cluster};
+use crate::child_log;
 use crate::code::Code;
 use crate::progress::Progress;
 use anyhow::{Context, Result, bail};
@@ -24,6 +26,8 @@ const TICK: Duration = Duration::from_millis(200);
 const READY_TIMEOUT: Duration = Duration::from_mins(3);
 /// How long an `e2d` command may take.
 const COMMAND_TIMEOUT: Duration = Duration::from_mins(1);
+/// The exit code of `timeout` when it stops the command.
+const TIMED_OUT: i32 = 124;
 /// How long a graceful stop may take.
 const STOP_TIMEOUT: Duration = Duration::from_mins(2);
 
@@ -118,15 +122,14 @@ fn wait_until_ready(place: &Place) -> Result<()> {
         }
         if !is_running && progress.elapsed() > 10 * TICK {
             let log = fs_err::read_to_string(supervisor_log(place))?;
-            let cause = if log.is_empty() { "(no output)" } else { log.trim_start_matches("error: ").trim_end() };
+            let cause = child_log::cause(&log).unwrap_or_else(|| "it logged no error".into());
             bail!(Code::LocalSupervisorFailed.error(format!("the supervisor exited: {cause}")));
         }
         if let Some((number, program)) = crash_looping(&status, &previous) {
             let log = place.log(number, program);
-            let text = fs_err::read_to_string(&log)?;
-            let last = text.lines().next_back().unwrap_or("(none)");
+            let cause = crash::describe(&log)?;
             bail!(Code::ComponentCrashLooping.error(format!(
-                "{program} on controller {number} is crash-looping and will be retried; last line of {log}: {last}"
+                "{program} on controller {number} is crash-looping and will be retried (see {log}): {cause}"
             )));
         }
         let waiting = format!("waiting for {}", pending(&status));
@@ -238,8 +241,11 @@ fn run_e2d(place: &Place, arguments: &[&str]) -> Result<()> {
     e2d.arg(COMMAND_TIMEOUT.as_secs().to_string()).arg(find_binary(&place.setting()?.programs, "e2d")?);
     let output = e2d.args(arguments).args(["--data-dir", data.as_str()]).stdin(Stdio::null()).output()?;
     if !output.status.success() {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        let message = format!("`e2d {}` failed ({}): {}", arguments.join(" "), output.status, stderr.trim());
+        let cause = match output.status.code() {
+            Some(TIMED_OUT) => format!("timed out after {COMMAND_TIMEOUT:?}"),
+            _ => child_log::failure(&output),
+        };
+        let message = format!("`e2d {}` failed: {cause}", arguments.join(" "));
         bail!(Code::E2dCommandFailed.error(message));
     }
     Ok(())

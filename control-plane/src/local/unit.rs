@@ -1,5 +1,6 @@
 //! Supervises one component as systemd would: starts it, probes its readiness and restarts it when it exits.
 
+use super::crash::EXIT_MARKER;
 use super::place::ProgramPicture;
 use super::session;
 use crate::probe;
@@ -7,7 +8,7 @@ use crate::service::Service;
 use camino::Utf8PathBuf;
 use e2d_pki::cluster::Program;
 use nix::sys::signal::Signal;
-use std::io;
+use std::io::{self, Write as _};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::{Child, Command};
@@ -65,14 +66,17 @@ impl Unit {
     /// Starts it if it does not run and its pause is over; else asks it whether it is ready.
     pub(super) async fn tend(&mut self) -> io::Result<()> {
         if let Some(child) = &mut self.child {
-            if child.try_wait()?.is_none() {
+            let Some(status) = child.try_wait()? else {
                 if self.ready.is_none_or(|ready| ready.elapsed() >= READY_FOR) {
                     let is_ready = probe::is_ready(&self.service.ready, &self.authority).await;
                     self.ready = is_ready.then(Instant::now);
                     self.was_ready |= is_ready;
                 }
                 return Ok(());
-            }
+            };
+            // A full disk must not prevent the restart.
+            let log = fs_err::OpenOptions::new().append(true).open(&self.log);
+            let _ = log.and_then(|mut log| writeln!(log, "\n{EXIT_MARKER}{status}"));
             (self.child, self.ended, self.ready) = (None, Some(Instant::now()), None);
             self.restarts += 1;
         }
