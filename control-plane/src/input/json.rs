@@ -1,6 +1,7 @@
 //! The JSON reader.
 
 use super::expected;
+use e2d_terminal::stray;
 use serde::de::{self, DeserializeOwned, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
@@ -17,10 +18,13 @@ pub(crate) fn parse(text: &str) -> Result<Value, String> {
             _ if text.trim().is_empty() => return "the file is empty".into(),
             _ if error.is_eof() => return "the file ends inside a string, list or object".into(),
             Some('/' | '#') => "; JSON has no comments",
-            Some('\'' | '\u{201c}' | '\u{2018}') => "; JSON needs plain double quotes",
+            Some('\'') => "; JSON needs double quotes",
             _ => "",
         };
-        format!("{error}{advice}")
+        match stray::in_source_line(line) {
+            Some(problem) => format!("{error}; that line {problem}"),
+            None => format!("{error}{advice}"),
+        }
     })
 }
 

@@ -9,12 +9,18 @@ mod scalar;
 pub(crate) use node::Node;
 
 use super::{expected, unknown};
+use e2d_terminal::stray;
 use serde::de::DeserializeOwned;
 use serde_saphyr::{Error, NonFiniteFloatPolicy, Options, RenderOptions, SnippetMode, UserMessageFormatter};
 
 /// Parses one document.
 pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    deserialize(text).map_err(|error| locate(&error, text) + &describe(&error))
+    deserialize(text).map_err(|error| match error.without_snippet() {
+        Error::Eof { .. } if text.lines().all(|line| line.trim().is_empty() || line.starts_with('#')) => {
+            "the file is empty".into()
+        }
+        _ => locate(&error, text) + &describe(&error) + &advise(&error, text).unwrap_or_default(),
+    })
 }
 
 /// Like [`parse`] for generated text, whose line numbers would be misleading.
@@ -40,6 +46,16 @@ fn locate(error: &Error, text: &str) -> String {
     } else {
         format!("line {}: ", at.line())
     }
+}
+
+/// Looks for a copy-and-paste accident. The parser may notice one a line early or late.
+fn advise(error: &Error, text: &str) -> Option<String> {
+    let at = usize::try_from(error.location()?.line()).ok()?;
+    (1..).zip(text.lines()).skip(at.saturating_sub(2)).take(3).find_map(|(number, line): (usize, _)| {
+        let has_tab = line.trim_start_matches(' ').starts_with('\t');
+        let problem = stray::in_source_line(line).or(has_tab.then_some("is indented with a tab; use spaces"))?;
+        Some(format!("; line {number} {problem}"))
+    })
 }
 
 fn describe(error: &Error) -> String {

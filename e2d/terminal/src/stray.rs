@@ -47,6 +47,18 @@ pub fn find(value: &str) -> Option<Stray> {
     }
 }
 
+/// Checks a line that a parser rejected for what pasting from a web page or document leaves behind.
+#[must_use]
+pub fn in_source_line(line: &str) -> Option<&'static str> {
+    if line.starts_with("```") {
+        Some("is a Markdown code fence; remove it")
+    } else if line.contains(|c: char| c.is_whitespace() && !c.is_ascii() && !c.is_control()) {
+        Some("has a non-breaking space; retype it")
+    } else {
+        line.contains(&QUOTES[3..]).then_some("has typographic quotes; use plain ones")
+    }
+}
+
 impl Stray {
     /// Returns how to correct the value.
     #[must_use]

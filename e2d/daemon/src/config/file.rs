@@ -4,7 +4,7 @@
 use super::key::{Decl, Places};
 use super::keys;
 use super::problem::{Origin, Problem};
-use e2d_terminal::spelling;
+use e2d_terminal::{spelling, stray};
 use std::io::Read as _;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
@@ -62,7 +62,7 @@ impl ConfigFile {
     pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<Problem>), Problem> {
         let table = DeTable::parse(&self.text).map_err(|error| Problem::FileMalformed {
             origin: self.origin(error.span().unwrap_or_default()),
-            reason: error.message().to_owned(),
+            reason: self.explain(&error),
         })?;
         let mut lines: Vec<_> = table.get_ref().iter().collect();
         lines.sort_by_key(|(name, _)| name.span().start);
@@ -82,6 +82,25 @@ impl ConfigFile {
             }
         }
         Ok((entries, problems))
+    }
+
+    /// Describes a syntax error. The parser's own message names the type that it guessed for unquoted text.
+    fn explain(&self, error: &toml::de::Error) -> String {
+        let before = self.text.as_bytes().get(..error.span().unwrap_or_default().start).unwrap_or_default();
+        let line = self.text.split('\n').nth(last_line(before) - 1).unwrap_or_default().trim();
+        if let Some(problem) = stray::in_source_line(line) {
+            return format!("the line {problem}");
+        }
+        let message = error.message();
+        match line.split_once('=').map(|(_, value)| value.trim_start()) {
+            _ if message.starts_with("duplicate key") => "this key is set twice".into(),
+            _ if message.starts_with("carriage return") => "lines must end with LF or CRLF, not CR".into(),
+            None if message.starts_with("key with no value") => "expected KEY = VALUE".into(),
+            Some(value) if !value.starts_with(['"', '\'', '[', '{']) => {
+                "put the value in double quotes, unless it is true, false or a number without leading zeros".into()
+            }
+            _ => message.trim_end_matches(", expected nothing").trim_end_matches(", expected literal string").into(),
+        }
     }
 
     fn origin(&self, span: Range<usize>) -> Origin {
@@ -118,6 +137,9 @@ fn scalar(value: &Spanned<DeValue<'_>>) -> Result<String, (String, &'static str)
 fn unknown_hint(text: &str) -> String {
     if let Some(key) = keys::all().find(|key| key.old_names.contains(&text)) {
         return format!("rename it to {}", key.name);
+    }
+    if let Some(key) = keys::all().find(|key| key.places == Places::All && key.variables().any(|name| name == text)) {
+        return format!("that is an environment variable; in this file, the key is {}", key.name);
     }
     if let Some(key) = keys::all().find(|key| key.name == text) {
         return format!("{} cannot be set in the file; pass --{}", key.name, key.name);
