@@ -1,21 +1,25 @@
-//! Compatibility with the data and the command line of release 2bf9cee. The fixture's README describes its contents.
+//! Compatibility with the data and the command line of each release, and with its deployed stacks. Each fixture's README
+//! describes its contents.
+
+mod stack;
 
 use crate::machine::{Ended, Machine, PATIENCE, gate, mounted};
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, wait_for};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
-const NODE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/data/release-2bf9cee/node.tar.zst");
-const COMMANDS: &str = include_str!("data/release-2bf9cee/commands.txt");
+const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/data");
+/// Each release's commit, and the etcd cluster ID in its fixture.
+const RELEASES: [(&str, u64); 2] = [("2bf9cee", 0x976d_3ce4_7114_8283), ("6294357", 0x4a4b_a96a_21bc_8ddb)];
 /// The member has a loopback address, so only its own machine can prove that its disk is gone.
 const MACHINE_ID: &str = "0123456789abcdef0123456789abcdef";
-const CLUSTER_ID: u64 = 0x976d_3ce4_7114_8283;
 
-fn unpack(test: &str) -> Result<Machine> {
-    let machine = Machine::new(test, EtcdVersion::V3_6)?;
-    let tar = machine.command("tar").args(["--extract", "--zstd", "--file", NODE]).output()?;
+fn unpack(test: &str, release: &str) -> Result<Machine> {
+    let machine = Machine::new(&format!("{test}-{release}"), EtcdVersion::V3_6)?;
+    let node = format!("{FIXTURES}/release-{release}/node.tar.zst");
+    let tar = machine.command("tar").args(["--extract", "--zstd", "--file", &node]).output()?;
     ensure!(tar.status.success(), "{tar:?}");
     Ok(machine)
 }
@@ -48,24 +52,39 @@ fn serve_expected_keys(machine: &Machine) -> Result<u64> {
 
 #[test]
 fn starts_on_a_released_data_directory() -> Result<()> {
-    let machine = unpack("released-data")?;
-    ensure!(serve_expected_keys(&machine)? == CLUSTER_ID, "the node restored instead of using its data");
-    machine.passed(&gate())
+    for (release, cluster_id) in RELEASES {
+        let machine = unpack("data", release)?;
+        ensure!(
+            serve_expected_keys(&machine)? == cluster_id,
+            "the node restored instead of using the data of {release}"
+        );
+        machine.passed(&gate())?;
+    }
+    Ok(())
 }
 
 #[test]
 fn restores_from_a_released_backup_store() -> Result<()> {
-    let machine = unpack("released-store")?;
-    fs_err::remove_dir_all(&machine.data)?;
-    let cluster = serve_expected_keys(&machine)?;
-    ensure!(cluster != CLUSTER_ID, "the restored cluster reuses the old cluster ID");
-    machine.passed(&gate())
+    for (release, cluster_id) in RELEASES {
+        let machine = unpack("store", release)?;
+        fs_err::remove_dir_all(&machine.data)?;
+        ensure!(
+            serve_expected_keys(&machine)? != cluster_id,
+            "the restored cluster reuses the cluster ID of {release}"
+        );
+        machine.passed(&gate())?;
+    }
+    Ok(())
 }
 
 #[test]
 fn released_commands_and_flags_still_exist() -> Result<()> {
-    let mut commands = BTreeMap::<_, Vec<&str>>::new();
-    for line in COMMANDS.lines() {
+    let lists = RELEASES
+        .iter()
+        .map(|(release, _)| fs_err::read_to_string(format!("{FIXTURES}/release-{release}/commands.txt")));
+    let lists = lists.collect::<Result<Vec<_>, _>>()?;
+    let mut commands = BTreeMap::<_, BTreeSet<&str>>::new();
+    for line in lists.iter().flat_map(|list| list.lines()) {
         let (flags, command): (Vec<&str>, Vec<&str>) = line.split(' ').partition(|word| word.starts_with("--"));
         commands.entry(command).or_default().extend(flags);
     }
