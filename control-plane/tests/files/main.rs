@@ -7,6 +7,10 @@ mod boot;
 #[cfg(test)]
 mod cluster_file;
 #[cfg(test)]
+mod examples;
+#[cfg(test)]
+mod facts;
+#[cfg(test)]
 mod first_boot;
 #[cfg(test)]
 mod golden;
@@ -17,4 +21,10 @@ mod identity;
 #[cfg(test)]
 mod local;
 #[cfg(test)]
+mod suspicious_values;
+#[cfg(test)]
 mod verbs;
+#[cfg(test)]
+mod workspace;
+#[cfg(test)]
+mod yaml;

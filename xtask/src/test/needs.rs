@@ -100,6 +100,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
             LIFECYCLE,
             ADDONS,
             NODES,
+            ("control-plane::files", "yaml::kubectl_"),
             ("e2d-tests-kube::", "controllers::|renewals::|restores::|machines::|rollouts::|runbooks::|workloads::"),
         ],
     ),

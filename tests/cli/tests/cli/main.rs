@@ -12,6 +12,7 @@ mod restores;
 mod shelf;
 mod strangers;
 mod streams;
+mod suspicious_values;
 mod values;
 
 use e2d_tests_cli::{Ended, Run};

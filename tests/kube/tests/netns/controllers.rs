@@ -192,3 +192,37 @@ fn secrets_stay_secret() -> Result<()> {
     laptop.local(&["down"])?;
     laptop.passed(&LogGate::new())
 }
+
+/// `addons` finds the local control plane with or without `KUBECONFIG`, and with the AWS cluster file from `init`.
+#[test]
+fn addons_apply_to_a_local_control_plane() -> Result<()> {
+    let laptop = Laptop::new("local-addons")?;
+    laptop.up(1)?;
+    let script = "cd \"$XDG_STATE_HOME\"; unset KUBECONFIG; export AWS_EC2_METADATA_DISABLED=true
+        control-plane addons apply
+        export KUBECONFIG=$(control-plane local kubeconfig)
+        kubectl --namespace kube-system get deployment coredns
+        control-plane init --cluster local
+        control-plane addons apply";
+    let [output, _] = laptop.types(script)?;
+    let lines: Vec<&str> = output.lines().collect();
+    ensure!(lines[0].contains(" changed, 0 unchanged") && output.contains("\ncoredns "), "{output}");
+    ensure!(lines.last().is_some_and(|line| line.starts_with("0 changed, ")), "{output}");
+    laptop.local(&["down", "--delete"])?;
+    laptop.passed(&LogGate::new())
+}
+
+#[test]
+fn a_crash_loop_is_reported_with_its_cause() -> Result<()> {
+    let laptop = Laptop::new("local-crash")?;
+    let script = r#"cd "$XDG_STATE_HOME"; mkdir broken
+        printf '#!/bin/sh\nexec %s --no-such-flag\n' "$(command -v kube-apiserver)" > broken/kube-apiserver
+        chmod +x broken/kube-apiserver
+        if control-plane local up --programs broken; then exit 1; fi
+        control-plane local down --delete"#;
+    let [_, errors] = laptop.types(script)?;
+    let error =
+        errors.lines().find(|line| line.starts_with("error: ComponentCrashLooping: ")).context(errors.clone())?;
+    ensure!(error.contains("exit status: 1; ") && error.contains("unknown flag: --no-such-flag"), "{error}");
+    laptop.passed(&LogGate::new())
+}

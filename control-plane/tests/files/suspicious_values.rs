@@ -1,0 +1,97 @@
+//! Warnings about values that are accepted but cannot be meant.
+
+use crate::workspace::Workspace;
+
+const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
+const HEADER: &str = "sysenv: prod\nregion: us-east-1\npublic_base_domain: internal\n";
+
+fn file(environment: &str, cluster: &str) -> String {
+    format!("{HEADER}{environment}\nclusters:\n- service_cidr: 10.96.0.0/16\n  {cluster}\n")
+}
+
+fn ssh(key: &str) -> String {
+    file(&format!("ssh_users: [{{name: me, ssh_authorized_keys: [{key:?}]}}]"), "")
+}
+
+fn secret(fields: &str) -> String {
+    file("", &format!("extra_secrets: [{{name: a, namespace: default, string_data: {{k: ' # x '}}, {fields}}}]"))
+}
+
+fn patch(pod: &str) -> String {
+    let patch = format!("{{object: Deployment kube-system/coredns, merge: {{spec: {{template: {pod}}}}}}}");
+    file("", &format!("addons: {{patches: [{patch}]}}"))
+}
+
+#[test]
+fn each_mistake_is_named_and_fails_only_a_strict_check() {
+    let workspace = Workspace::new();
+    for (text, expected) in [
+        (ssh("not a key"), "ssh_users[0].ssh_authorized_keys[0] is not an OpenSSH public key"),
+        (ssh("~/.ssh/hunter2.pub"), "is not an OpenSSH public key"),
+        (ssh(&KEY[..KEY.len() - 4]), "truncated or damaged"),
+        (ssh(&KEY.replace("ssh-ed25519", "ssh-rsa")), "truncated or damaged"),
+        (ssh(&KEY.replace("SdG6", "\nSdG6")), "truncated or damaged"),
+        (file("ssh_users: [{name: me}]", ""), "ssh_users[0] has no `ssh_authorized_keys`"),
+        (secret("labels: {'a b': c}"), "extra_secrets[0].labels.a b has an invalid key"),
+        (secret("labels: {a: 'hunter2 b'}"), "extra_secrets[0].labels.a has an invalid label value"),
+        (secret("annotations: {'a/b/c': d}"), "annotations.a/b/c has an invalid key"),
+        (patch("{metadata: {labels: {version: 1}}}"), "metadata.labels.version has a value that is not text"),
+        (patch("{spec: {nodeSelector: {'a=b': c}}}"), "nodeSelector.a=b has an invalid key"),
+        (patch("{spec: {tolerations: [{key: a, effect: noschedule}]}}"), "tolerations[0] has an effect other than"),
+        (patch("{spec: {tolerations: [{key: 'a=b:NoSchedule'}]}}"), "tolerations[0] has an invalid key"),
+        (file("team: 'platform '", ""), "team starts or ends with whitespace"),
+        (file("ami_name_prefix: 'golden # ours'", ""), "ami_name_prefix contains a comment"),
+        (file("ami_owner: 1234-5678-9012", ""), "ami_owner is neither"),
+        (file("pod_subnet_ids: ['subnet-1,subnet-2']", ""), "pod_subnet_ids[0] is not one ID"),
+        (file("", "node_termination_webhook_url: ${hunter2}"), "node_termination_webhook_url contains an unexpanded"),
+        (file("", "node_termination_webhook_url: example.com/hunter2"), "is not an http or https URL"),
+        (file("", "addons: {pod_iam_roles: {web: ['a/* b/*']}}"), "pod_iam_roles.web needs one ARN or glob"),
+        (file("", "instance_type: large"), "prod: `up` would fail: instance_type"),
+        (file("", "extra_namespaces: ['a b']"), "prod: the add-ons would fail"),
+    ] {
+        let run = workspace.write("clusters.yaml", text).run("config check", 0);
+        assert_eq!(run.stdout, "prod: valid, with 1 warning\n", "{run:#?}");
+        assert!(run.stderr.contains(expected) && !run.stderr.contains("hunter2"), "{expected:?}: {run:#?}");
+        assert!(workspace.run("config check --strict", 78).stderr.contains("error: SuspiciousValue: "));
+    }
+}
+
+#[test]
+fn legitimate_values_cause_no_warning() {
+    let workspace = Workspace::new();
+    for text in [
+        ssh(&format!("# laptop\nfrom=\"10.0.0.0/8\",command=\"echo a b\" {KEY} me # work\n")),
+        secret("labels: {app.kubernetes.io/name: '', b: A_1.x}, annotations: {Example.com/note: '\"a b\" # c'}"),
+        patch("{metadata: {labels: {old: null}}, spec: {tolerations: [{operator: Exists}, {key: a/b, value: c}]}}"),
+        file("team: Data Platform\nami_owner: 012345678901", "node_termination_webhook_url: ''"),
+    ] {
+        assert_eq!(workspace.write("clusters.yaml", text).run("config check --strict", 0).stderr, "");
+    }
+}
+
+#[test]
+fn a_deployed_mistake_neither_changes_the_template_nor_stops_a_command() {
+    let workspace = Workspace::new();
+    let run = workspace.write("clusters.yaml", ssh("not a key")).run("template --placeholders", 0);
+    assert!(
+        run.stdout.contains("add_user me $'not a key'") && run.stderr.contains("SuspiciousValue"),
+        "{}",
+        run.stderr
+    );
+    for command in ["status", "roll --yes", "down --yes"] {
+        // Each gets as far as AWS.
+        let stderr = workspace.run(command, 78).stderr;
+        assert!(stderr.contains("SuspiciousValue") && stderr.contains("error: AwsCredentialsMissing"), "{stderr}");
+    }
+}
+
+#[test]
+fn a_mistyped_secret_store_is_reported() {
+    let workspace = Workspace::new();
+    workspace.write("clusters.yaml", file("", "key_type: ecdsa"));
+    for (store, expected) in [("SSM:/prod", "is used as a local directory"), ("keys ", "ends with whitespace")] {
+        let stderr = workspace.run(&format!("secrets '{store}'"), 0).stderr;
+        assert_eq!(stderr.matches(expected).count(), 1, "{stderr}");
+        assert!(workspace.path(store).join("pki/ca.crt").exists());
+    }
+}

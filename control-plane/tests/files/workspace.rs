@@ -1,0 +1,50 @@
+//! A temporary directory in which tests run `control-plane` without credentials or a network.
+
+use std::path::PathBuf;
+use std::process::{Command, Output};
+use tempfile::TempDir;
+
+pub(crate) struct Workspace(TempDir);
+
+/// The result of a command.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Run {
+    pub(crate) code: Option<i32>,
+    pub(crate) stdout: String,
+    pub(crate) stderr: String,
+}
+
+impl Workspace {
+    pub(crate) fn new() -> Self {
+        Self(tempfile::tempdir().unwrap())
+    }
+
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.0.path().join(name)
+    }
+
+    pub(crate) fn write(&self, name: &str, content: impl AsRef<[u8]>) -> &Self {
+        fs_err::write(self.path(name), content).unwrap();
+        self
+    }
+
+    /// Runs a shell script with `control-plane` in `PATH`. AWS calls go to a closed loopback port.
+    pub(crate) fn shell(&self, script: &str) -> Run {
+        let binary = PathBuf::from(env!("CARGO_BIN_EXE_control-plane"));
+        let mut shell = Command::new("sh");
+        shell.args(["-ec", script]).current_dir(self.0.path()).env_clear().env("HOME", self.0.path());
+        shell.env("PATH", format!("{}:/usr/bin:/bin", binary.parent().unwrap().display()));
+        shell.env("AWS_EC2_METADATA_DISABLED", "true").env("AWS_ENDPOINT_URL", "http://127.0.0.1:1");
+        let Output { status, stdout, stderr } = shell.output().unwrap();
+        let [stdout, stderr] = [stdout, stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+        Run { code: status.code(), stdout, stderr }
+    }
+
+    /// Runs `control-plane` and checks its exit code.
+    #[track_caller]
+    pub(crate) fn run(&self, arguments: &str, code: i32) -> Run {
+        let run = self.shell(&format!("control-plane {arguments}"));
+        assert_eq!(run.code, Some(code), "{arguments}: {run:#?}");
+        run
+    }
+}

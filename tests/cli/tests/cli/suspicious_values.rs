@@ -1,0 +1,86 @@
+//! Warnings about comments, quotes and spaces inside configuration values.
+
+use crate::scratch;
+use crate::shelf::{LINEAGE, Shelf};
+use e2d_tests_cli::Run;
+
+#[test]
+fn a_store_whose_name_has_stray_text_still_opens_with_a_warning() {
+    for (suffix, expected) in
+        [(" # backups", "contains a comment"), (" ", "ends with whitespace"), ("?a=b", "has a query")]
+    {
+        let directory = scratch();
+        let shelf = Shelf::new(directory.path());
+        shelf.write(LINEAGE, 1, 1);
+        let list = |url: &str| {
+            Run::new(directory.path(), ["snapshot", "list", "--output=json"]).variable("E2D_SNAPSHOT_URL", url).end()
+        };
+        let clean = list(&shelf.url());
+        assert!(clean.stdout.contains("\"revision\": 14") && !clean.stderr.contains("ConfigWarning"), "{clean:#?}");
+
+        std::fs::rename(&shelf.folder, format!("{}{suffix}", shelf.folder)).unwrap();
+        let stray = list(&format!("file://{}{suffix}", shelf.folder));
+        assert_eq!((stray.code, &stray.stdout), (0, &clean.stdout), "{stray:#?}");
+        assert_eq!(stray.stderr.matches("warning: ConfigWarning: snapshot-url = ").count(), 1, "{stray:#?}");
+        assert!(stray.stderr.contains(expected) && stray.stderr.contains("copy any existing backups"), "{stray:#?}");
+    }
+}
+
+#[test]
+fn the_daemon_warns_about_every_source_without_printing_secrets() {
+    let directory = scratch();
+    std::fs::write(directory.path().join("e2d.toml"), "etcd-user = \"'root'\"\n").unwrap();
+    // The missing etcd stops the daemon after it has logged the warnings.
+    let ended = Run::new(directory.path(), ["run", "--config=e2d.toml", "--etcd-bin-dir=$HOME/bin"])
+        .variable("E2D_SNAPSHOT_URL", "file://backups/ # nightly")
+        .variable("E2D_AWS_ACCESS_KEY", "id")
+        .variable("E2D_AWS_SECRET_KEY", "'hunter2'")
+        .variable("AWS_SESSION_TOKEN", "\"hunter2\"")
+        .variable("AWS_CONFIG_FILE", "~/.aws/config")
+        .end();
+    let warnings: Vec<&str> = ended.stderr.lines().filter(|line| line.contains("ConfigWarning")).collect();
+    let expected = [
+        "(file e2d.toml:1) starts or ends with a quotation mark",
+        "(flag --etcd-bin-dir) contains an unexpanded variable",
+        "(variable E2D_SNAPSHOT_URL) contains a comment",
+        "(variable E2D_AWS_SECRET_KEY) starts or ends with a quotation mark",
+        "variable AWS_SESSION_TOKEN starts or ends with a quotation mark",
+    ];
+    assert!(expected.iter().all(|text| warnings.iter().any(|line| line.contains(text))), "{ended:#?}");
+    assert!(warnings.len() == expected.len() && !ended.stderr.contains("hunter2"), "{ended:#?}");
+}
+
+#[test]
+fn the_hint_for_an_invalid_value_names_the_stray_text() {
+    for (name, value, expected) in [
+        ("E2D_SNAPSHOT_INTERVAL", "1h # hourly", "contains a comment"),
+        ("E2D_SNAPSHOT_URL", "\"s3://backups/prod/\"", "starts or ends with a quotation mark"),
+        ("E2D_REQUIRED_CLUSTER_SIZE", "3\r", "starts or ends with whitespace"),
+    ] {
+        let ended = Run::new(scratch().path(), ["run"]).variable(name, value).end();
+        assert!(
+            ended.failed(78, "ConfigInvalid") && ended.stderr.contains(&format!("hint: the value {expected}")),
+            "{ended:#?}"
+        );
+    }
+}
+
+#[test]
+fn a_syntax_error_in_the_file_names_its_cause() {
+    let directory = scratch();
+    for (text, expected) in [
+        ("host = 10.0.0.1", "put the value in double quotes"),
+        ("aws-secret-key = hunter2", "put the value in double quotes"),
+        ("name: a", "expected KEY = VALUE"),
+        ("name = \"a\"\nname = \"b\"", "e2d.toml:2 is not valid TOML: this key is set twice"),
+        ("name = \u{201c}a\u{201d}", "typographic quotes"),
+        ("name =\u{a0}\"a\"", "non-breaking space"),
+        ("```toml\nname = \"a\"\n```", "Markdown code fence"),
+        ("E2D_NAME=\"a\"", "in this file, the key is name"),
+    ] {
+        std::fs::write(directory.path().join("e2d.toml"), text).unwrap();
+        let ended = Run::new(directory.path(), ["run", "--config=e2d.toml"]).end();
+        assert!(ended.failed(78, "ConfigInvalid") && ended.stderr.contains(expected), "{text}: {ended:#?}");
+        assert!(!ended.stderr.contains("hunter2"), "{ended:#?}");
+    }
+}
