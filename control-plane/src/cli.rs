@@ -8,6 +8,7 @@ mod datadog;
 mod dns;
 mod doctor;
 mod down;
+mod facts;
 mod generate;
 mod host_dns;
 mod init;
@@ -20,6 +21,7 @@ mod maintenance;
 mod node_controller;
 mod outputs;
 mod pool;
+mod preview;
 mod secrets;
 mod status;
 mod target;
@@ -32,11 +34,13 @@ mod watchdog;
 use crate::code::Code;
 use clap::{Parser, Subcommand};
 use e2d_terminal::exit::Failure;
+use e2d_terminal::output::Format;
+use e2d_terminal::version;
 use std::ffi::OsString;
 
 /// Set up and run a Kubernetes control plane on e2d.
 #[derive(Debug, Parser)]
-#[command(name = "control-plane", version, propagate_version = false, max_term_width = 100)]
+#[command(name = "control-plane", version = version::text(), propagate_version = false, max_term_width = 100)]
 pub struct Cli {
     /// The command to run.
     #[command(subcommand)]
@@ -51,7 +55,7 @@ pub enum Verb {
     /// Print a cluster's CloudFormation template without contacting AWS
     Template(template::TemplateArgs),
     /// Show what `up` would change in AWS
-    Plan(up::PlanArgs),
+    Plan(preview::PreviewArgs),
     /// Create or update a cluster on AWS, install its add-ons and write its kubeconfigs
     Up(up::UpArgs),
     /// Print a deployed cluster's endpoint, roles and resource IDs
@@ -113,6 +117,13 @@ pub enum Verb {
         /// Shell to complete for
         shell: clap_complete::Shell,
     },
+    /// Print the version and commit
+    #[command(after_help = "Example:\n  control-plane version --output json")]
+    Version {
+        /// Output format
+        #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+        output: Format,
+    },
     /// Generate man pages and reference documentation
     #[command(subcommand, hide = true)]
     Generate(generate::Generate),
@@ -156,6 +167,7 @@ impl Cli {
             Verb::DrainOnTermination => instance::drain_on_termination(),
             Verb::Datadog => datadog::run(),
             Verb::Completions { shell } => generate::completions(shell),
+            Verb::Version { output } => version::print("control-plane", output),
             Verb::Generate(what) => what.carry_out(),
         };
         outcome.map_err(|failure| failure.reason(Code::SystemError))

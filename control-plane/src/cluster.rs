@@ -10,16 +10,17 @@ mod datadog;
 mod defaults;
 mod old;
 mod page;
+mod placeholders;
 mod read;
+mod ssh_key;
 mod stack;
-mod yaml;
+mod suspicious;
 
 pub use check::Problem;
 pub(crate) use check::is_domain;
 pub use page::page;
-pub(crate) use read::from_text;
 pub use read::{FileError, read};
-pub(crate) use yaml::{explain, load};
+pub(crate) use read::{from_text, read_with_warnings};
 
 use control_plane_stack::components::Download;
 use e2d_pki::KeyType;

@@ -1,19 +1,19 @@
 //! `control-plane template`: prints a CloudFormation template without contacting AWS.
 
 use super::boot::pick;
-use super::config::refused;
-use crate::cluster::{self, ClusterFile};
+use super::config::read_cluster_file;
+use crate::cluster::ClusterFile;
 use crate::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Args, ValueEnum};
 use control_plane_stack::{Error, Facts, backups_template, cluster_template, key_template};
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
-use serde::Deserialize;
 
 /// Arguments of `template`.
 #[derive(Debug, Args)]
-#[command(after_help = "Example:\n  control-plane template --cluster tools --facts facts.json > template.json")]
+#[command(after_help = "Examples:\n  control-plane template --placeholders > template.json\n  \
+    control-plane template --facts facts.json > template.json")]
 pub struct TemplateArgs {
     /// Path to the cluster file
     #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
@@ -22,8 +22,11 @@ pub struct TemplateArgs {
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
     /// JSON file with the AWS account, VPC, subnets and AMI
-    #[arg(long, value_name = "FILE")]
-    facts: Utf8PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "placeholders")]
+    facts: Option<Utf8PathBuf>,
+    /// Use placeholder IDs instead of a facts file; the result is for review, not for deployment
+    #[arg(long, conflicts_with = "facts")]
+    placeholders: bool,
     /// Stack to print
     #[arg(long, value_enum, default_value = "cluster")]
     stack: Stack,
@@ -39,19 +42,15 @@ enum Stack {
     Backups,
 }
 
-/// The other top-level keys of the file belong to `addons`.
-#[derive(Deserialize)]
-struct FactsFile {
-    account_id: String,
-    stack: Facts,
-}
-
 impl TemplateArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let file = cluster::read(&self.file).map_err(refused)?;
+        let file = read_cluster_file(&self.file)?;
         let (_, cluster) = pick(&self.file, &file, self.cluster.as_deref())?;
         let config = file.stack(cluster).map_err(failure)?;
-        let facts = with_overrides(read_facts(&self.facts)?, &file).map_err(failure)?;
+        let facts = match &self.facts {
+            Some(path) => with_overrides(read_facts(path)?, &file).map_err(failure)?,
+            None => file.placeholder_stack_facts(&config),
+        };
         facts.check(&config).map_err(failure)?;
         let template = match self.stack {
             Stack::Cluster => cluster_template(&config, &facts).map_err(failure)?,
@@ -63,15 +62,10 @@ impl TemplateArgs {
 }
 
 fn read_facts(path: &Utf8Path) -> Result<Facts, Failure> {
-    let read = || -> std::io::Result<FactsFile> {
-        Ok(serde_json::from_str(cluster::load(path)?.trim_start_matches('\u{feff}'))?)
-    };
-    let FactsFile { account_id, stack } = read().map_err(|error| {
-        let error = Error::Invalid(format!("cannot read facts file {path}: {error}"));
-        Failure::with_hint(Exit::BadConfiguration, error, "docs/reference/facts.json is an example")
+    super::facts::for_stack(path).map_err(|problem| {
+        Failure::with_hint(Exit::BadConfiguration, Error::Invalid(problem), "docs/reference/facts.json is an example")
             .reason(Code::InvalidFactsFile)
-    })?;
-    Ok(Facts { account_id, ..stack })
+    })
 }
 
 /// Applies the IDs in the cluster file, as discovery does for `up`.

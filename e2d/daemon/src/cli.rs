@@ -66,14 +66,15 @@ pub use why::WhyArgs;
 
 pub use e2d_terminal::{exit, output};
 
-use crate::config::{Draft, Refused, keys};
+use crate::config::{Draft, Given, Refused, Warning, keys};
 use clap::{Parser, Subcommand};
 use exit::{Complaint, Exit, Failure};
 use std::ffi::OsString;
+use std::sync::Once;
 
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
 #[derive(Debug, Parser)]
-#[command(name = "e2d", version, propagate_version = false, max_term_width = 100)]
+#[command(name = "e2d", version = e2d_terminal::version::text(), propagate_version = false, max_term_width = 100)]
 pub struct Cli {
     #[expect(missing_docs, reason = "its help is in the table of keys")]
     #[arg(short = keys::VERBOSE.decl.short, long = keys::VERBOSE.decl.name, global = true, help = keys::VERBOSE.decl.help)]
@@ -136,7 +137,7 @@ pub enum Command {
     /// Print a shell completion script
     #[command(visible_alias = "completion")]
     Completions(CompletionsArgs),
-    /// Print the version
+    /// Print the version and commit
     Version(VersionArgs),
     /// Generate an IAM policy, a configuration file, reference pages or man pages
     #[command(after_help = "Example:\n  e2d generate iam-policy --config /etc/e2d/e2d.toml")]
@@ -155,6 +156,16 @@ pub fn log_warnings(draft: &Draft) {
     for warning in draft.warnings() {
         tracing::warn!(what = warning.message, hint = warning.hint, %reason, "configuration warning");
     }
+}
+
+/// Prints a client command's configuration warnings, once even if it reads the configuration several times.
+fn print_warnings(given: &Given) {
+    static PRINTED: Once = Once::new();
+    PRINTED.call_once(|| {
+        for Warning { message, hint } in given.suspicious_values() {
+            output::note(&format!("warning: {}: {message}; {hint}", crate::status::code::Code::ConfigWarning));
+        }
+    });
 }
 
 /// Reports every configuration problem. The failure is retryable only if all of them are.
