@@ -52,7 +52,6 @@ impl Cloud {
             s3: s3.address(),
             api: Arc::new(Api { moto: Mutex::new(moto), state: Mutex::default() }),
             stacks: Arc::default(),
-            moto_s3: Arc::default(),
             mirror: scratch.path().join("mirror"),
         };
         let Gateway { api, stacks, mirror, .. } = gateway.clone();

@@ -34,8 +34,6 @@ pub(crate) struct Gateway {
     pub(crate) moto: SocketAddr,
     pub(crate) s3: SocketAddr,
     pub(crate) stacks: Arc<Mutex<CloudFormation>>,
-    /// Serializes requests to moto's S3, whose conditional writes race.
-    pub(crate) moto_s3: Arc<tokio::sync::Mutex<()>>,
     /// Directory of the files that instances can download.
     pub(crate) mirror: Utf8PathBuf,
 }
@@ -139,10 +137,6 @@ impl Gateway {
                 let mut configuration = Element::new("VersioningConfiguration", &[]);
                 configuration.children = Element::parse(std::str::from_utf8(response.body())?)?.children;
                 configuration
-            }
-            "s3" => {
-                let _exclusive = self.moto_s3.lock().await;
-                return forward(self.moto, head, body).await;
             }
             "kms" => {
                 // Where KMS sends an empty body, moto sends `null`, which the Rust SDK rejects.

@@ -4,12 +4,11 @@ use crate::query::{ApiError, Query};
 use crate::state::REGION;
 use crate::{Element, TIMEOUT};
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{Parts, Process, S3Server, Scratch, wait_for};
+use e2d_testkit::{Process, S3Server, Scratch};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::io::{Read as _, Write as _};
-use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
-use std::process::Command;
+use std::net::{SocketAddr, TcpStream};
 
 /// The only image in the region.
 pub(crate) const AMI: &str = "ami-12c6146b";
@@ -28,13 +27,8 @@ impl Moto {
         });
         let images = scratch.path().join("images.json");
         fs_err::write(&images, json!([image]).to_string())?;
-        let address = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?;
-        let mut command = Command::new(Parts::locate()?.program("moto_server")?);
-        command.args(["-H", "127.0.0.1", "-p", &address.port().to_string()]).env("MOTO_AMIS_PATH", images);
-        let process = scratch.spawn("moto", &mut command)?;
-        let moto = Self { address, cache: BTreeMap::new() };
-        wait_for(TIMEOUT, "moto", || moto.send("s3", &format!("PUT /{}", S3Server::BUCKET), ""))?;
-        Ok((moto, process))
+        let server = S3Server::moto_with(scratch, &[("MOTO_AMIS_PATH", images.as_str())])?;
+        Ok((Self { address: server.address(), cache: BTreeMap::new() }, server.process))
     }
 
     pub(crate) fn call(&mut self, query: &Query) -> Result<Element> {

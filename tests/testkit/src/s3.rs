@@ -1,8 +1,8 @@
 //! S3-compatible servers for tests.
 //!
 //! [`S3Server::versitygw`] enforces conditional writes under races and verifies signatures and checksums, but has no
-//! lifecycle rules. [`S3Server::moto`] has those and other AWS services, but accepts any signature and can lose a
-//! conditional-write race.
+//! lifecycle rules. [`S3Server::moto`] has those and other AWS services, but accepts any signature. It runs
+//! one request at a time, which makes its conditional writes atomic.
 
 use crate::{Namespace, Parts, Process, Scratch, wait_for};
 use anyhow::{Context, Result, ensure};
@@ -10,6 +10,7 @@ use camino::Utf8Path;
 use std::io::{Read as _, Write as _};
 use std::net::{Ipv4Addr, SocketAddr, TcpListener, TcpStream};
 use std::process::Command;
+use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
 /// Long enough for a Python program on a busy machine.
@@ -54,8 +55,14 @@ impl S3Server {
     ///
     /// It is not installed, or does not answer.
     pub fn moto(scratch: &Scratch) -> Result<Self> {
+        Self::moto_with(scratch, &[])
+    }
+
+    /// Like [`Self::moto`], with environment variables for the server.
+    pub fn moto_with(scratch: &Scratch, variables: &[(&str, &str)]) -> Result<Self> {
         let address = address(None)?;
-        let mut command = Command::new(Parts::locate()?.program("moto_server")?);
+        let mut command = Command::new(Parts::locate()?.program("moto_server")?.with_file_name("python"));
+        command.args(["-I", "-c", include_str!("s3/moto_server.py")]).envs(variables.iter().copied());
         command.args(["-H", &address.ip().to_string(), "-p", &address.port().to_string()]);
         let server = Self::start(scratch, "moto", &mut command, address, None)?;
         let answer = ask(address, &format!("PUT /{}", Self::BUCKET))?;
@@ -134,11 +141,20 @@ impl S3Server {
     }
 }
 
-/// An address to listen on. No server tells which port it took, so on loopback one is chosen that was free a moment ago.
+/// An address to listen on.
+///
+/// On loopback each server gets its own IP address. On a shared one, another test could take the port before the server
+/// binds it, or answer in place of a server that was killed.
 fn address(machine: Option<&Namespace>) -> Result<SocketAddr> {
+    static SERIAL: AtomicU8 = AtomicU8::new(0);
     match machine {
         Some(machine) => Ok((machine.address(), PORT).into()),
-        None => Ok(TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?.local_addr()?),
+        None => {
+            let [.., high, low] = std::process::id().to_be_bytes();
+            // Test nodes use 127.128.0.0/9.
+            let ip = Ipv4Addr::new(127, 64 + SERIAL.fetch_add(1, Ordering::Relaxed) % 63, high, low);
+            Ok(TcpListener::bind((ip, 0))?.local_addr()?)
+        }
     }
 }
 
@@ -150,7 +166,8 @@ fn ask(address: SocketAddr, request: &str) -> Result<String> {
 /// Sends a request that begins like this, and gives the whole answer.
 fn tell(address: SocketAddr, head: &str, body: &str) -> Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1))?;
-    stream.set_read_timeout(Some(Duration::from_secs(5)))?;
+    // moto imports a service's code on the first request for it.
+    stream.set_read_timeout(Some(PATIENCE))?;
     let length = body.len();
     write!(stream, "{head}\r\nHost: {address}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}")?;
     let mut answer = String::new();

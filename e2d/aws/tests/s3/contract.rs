@@ -6,13 +6,12 @@ use e2d_backup::contract::{Handles, PROPERTIES};
 use e2d_backup::store::{Condition, Key};
 use e2d_testkit::{LogGate, S3Server, Scratch};
 
-/// What takes a server that lets one writer in at a time.
-const RACES: [&str; 5] = [
+/// These send over 2,000 requests, which takes moto more than a minute.
+const LONG_RACES: [&str; 4] = [
     "of_many_creators_one_wins",
     "of_many_replacers_one_wins",
     "no_increment_is_lost",
     "a_stream_and_a_put_race_fairly",
-    DELETION,
 ];
 /// versitygw looks at the object before it puts another in its place, and a deletion may come between the two. Nothing that
 /// e2d replaces is ever deleted by it.
@@ -51,12 +50,12 @@ async fn versitygw_keeps_the_contract() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// Another server, which is known to let two writers in now and then.
+/// A second implementation, which also covers the race that versitygw loses.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn moto_keeps_the_contract_but_for_races() -> Result<()> {
+async fn moto_keeps_the_contract() -> Result<()> {
     let scratch = Scratch::new("moto")?;
     let server = S3Server::moto(&scratch)?;
-    keeps_the_contract(&server, &RACES).await?;
+    keeps_the_contract(&server, &LONG_RACES).await?;
     drop(server);
     scratch.passed(&LogGate::new())
 }
