@@ -44,12 +44,21 @@ pub fn e2d_image(flags: &[&str]) -> Image {
     })
 }
 
+/// The warnings that the loss of any instance can cause.
+fn common_warnings() -> LogGate {
+    LogGate::new()
+        .allow("action failed", "an action is retried if the member that it involves has just died")
+        .allow("LeadershipTransferFailed", "the other members can stop at the same time")
+        .allow("this node cannot restore backups", "etcd 3.4 has no etcdutl")
+}
+
 /// The group [`GROUP`] in three zones. Logs are kept unless [`Cluster::finish`] succeeds.
 pub struct Cluster {
     writer: Option<Writer>,
     history: Arc<Mutex<History>>,
     /// The region it runs in.
     pub cloud: Cloud,
+    gate: LogGate,
     scratch: Scratch,
 }
 
@@ -59,7 +68,7 @@ impl Cluster {
         let scratch = Scratch::new(name)?;
         let cloud = Cloud::start(&scratch, image)?;
         cloud.create_group(GROUP, &["us-east-1a", "us-east-1b", "us-east-1c"], &[])?;
-        Ok(Self { writer: None, history: Arc::default(), cloud, scratch })
+        Ok(Self { writer: None, history: Arc::default(), cloud, gate: common_warnings(), scratch })
     }
 
     /// An empty group with both hooks, whose instances run e2d with [`FLAGS`].
@@ -240,21 +249,41 @@ impl Cluster {
         Ok(())
     }
 
-    /// Stops everything and deletes the directory. Fails if a log has a panic or an error; injected faults cause warnings.
-    pub fn finish(mut self) -> Result<()> {
+    /// Lets the logs contain a warning or error with this reason code or message.
+    #[must_use]
+    pub fn allow(mut self, reason: &str, because: &str) -> Self {
+        self.gate = self.gate.allow(reason, because);
+        self
+    }
+
+    /// Allows the warning of a member that outlives its epoch, as after a recovery from quorum loss.
+    #[must_use]
+    pub fn allow_recovery(self) -> Self {
+        self.allow("quarantined etcd data", "a survivor quarantines its data when it joins the new epoch")
+    }
+
+    /// Ends a benchmark or an interactive session: like [`Cluster::finish`], but only panics and errors count.
+    pub fn close(mut self) -> Result<()> {
         self.stop_writer();
         let instances = self.cloud.instances()?;
         drop(self.cloud);
-        let mut gate = LogGate::new();
         for instance in instances {
             let path = self.scratch.path().join(format!("{}.log", instance.id));
             // An instance that never booted has no log.
-            for complaint in gate.scan(&path, &fs_err::read_to_string(&path).unwrap_or_default()) {
+            for complaint in self.gate.scan(&path, &fs_err::read_to_string(&path).unwrap_or_default()) {
                 if complaint.level == "WARN" {
-                    gate = gate.allow(&complaint.message, "faults are injected");
+                    self.gate = self.gate.allow(&complaint.message, "this is not a test");
                 }
             }
         }
-        self.scratch.passed(&gate)
+        self.scratch.passed(&self.gate)
+    }
+
+    /// Ends a test: stops everything and deletes the directory. Fails on a panic, or a warning or error that is not allowed.
+    pub fn finish(mut self) -> Result<()> {
+        self.stop_writer();
+        self.cloud.instances()?;
+        drop(self.cloud);
+        self.scratch.passed(&self.gate)
     }
 }

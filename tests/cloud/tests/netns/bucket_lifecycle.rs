@@ -45,5 +45,5 @@ fn expiry_rule_that_cannot_be_removed_is_reported_and_blocks_pause() -> Result<(
         }
     }
     cluster.check_nothing_lost()?;
-    cluster.finish()
+    cluster.allow("LifecycleRuleDangerous", "the rule cannot be removed").finish()
 }

@@ -9,6 +9,18 @@ use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+/// The warnings that a corrupt database can cause, depending on which pages are hit.
+const EFFECTS: [&str; 8] = [
+    "EtcdCrashLoop",
+    "EtcdHung",
+    "EtcdStopTimeout",
+    "CorruptAlarm",
+    "DataCorrupt",
+    "FinalDeltaSkipped",
+    "member diverged from the majority and will be resynced",
+    "quarantined etcd data",
+];
+
 /// Overwrites 400 random 16-byte runs.
 fn corrupt(database: &Utf8Path, seed: u64) -> Result<()> {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
@@ -48,7 +60,7 @@ fn heals(seeds: RangeInclusive<u64>) -> Result<()> {
         cluster.check_nothing_lost().with_context(|| format!("seed {seed}"))?;
     }
     cluster.check_epoch(1)?;
-    cluster.finish()
+    EFFECTS.iter().fold(cluster, |cluster, effect| cluster.allow(effect, "the database is corrupted")).finish()
 }
 
 #[test]

@@ -31,7 +31,7 @@ fn members_spread_over_zones_and_spares_take_over() -> Result<()> {
     cluster.check_nothing_lost()?;
     ensure!(cluster.cloud.instances()?.len() == 6, "a replacement was launched");
     cluster.check_epoch(1)?;
-    cluster.finish()
+    cluster.allow("DiscoveryFailed", "the instances start unlisted").finish()
 }
 
 #[test]
@@ -44,7 +44,7 @@ fn resumes_under_throttling_and_paging() -> Result<()> {
     cluster.check_nothing_lost()?;
     let requests = cluster.cloud.take_requests();
     ensure!(requests.throttled > 0 && requests.paged > 0, "{requests:?}");
-    cluster.finish()
+    cluster.allow("DiscoveryFailed", "throttling").allow("LifecycleHookFailed", "throttling").finish()
 }
 
 #[test]
@@ -64,7 +64,8 @@ fn starts_from_disk_while_ec2_imds_and_s3_are_down() -> Result<()> {
     cluster.cloud.kill(&cluster.wait_settled()?[..1])?;
     cluster.check_nothing_lost()?;
     cluster.check_epoch(1)?;
-    cluster.finish()
+    let reasons = ["DiscoveryFailed", "LifecycleHookFailed", "LifecycleRulesUnreadable", "DeltaUploadFailed"];
+    reasons.iter().fold(cluster, |cluster, reason| cluster.allow(reason, "AWS is down")).finish()
 }
 
 #[test]
@@ -93,5 +94,5 @@ fn new_instance_finds_the_cluster_through_s3_while_ec2_is_down() -> Result<()> {
         Ok(())
     })?;
     cluster.check_nothing_lost()?;
-    cluster.finish()
+    cluster.allow("DiscoveryFailed", "EC2 is down").allow("LifecycleHookFailed", "Auto Scaling is down").finish()
 }

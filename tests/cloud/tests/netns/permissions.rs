@@ -58,7 +58,7 @@ fn missing_permission_is_named_and_changes_nothing() -> Result<()> {
     ensure!(!cluster.store().join("lineage").exists(), "a cluster was bootstrapped");
     cluster.cloud.configure(|conditions| conditions.denied_action = None);
     cluster.bootstrap()?;
-    cluster.finish()
+    cluster.allow("DiscoveryFailed", "ec2:DescribeInstances is denied").finish()
 }
 
 #[test]
@@ -80,7 +80,8 @@ fn doctor_names_each_missing_permission() -> Result<()> {
     }
     ensure!(missed.is_empty(), "{}", missed.join("\n"));
     cluster.check_nothing_lost()?;
-    cluster.finish()
+    let reasons = ["DiscoveryFailed", "LifecycleHookFailed", "LifecycleRulesUnreadable", "DeltaUploadFailed"];
+    reasons.iter().fold(cluster, |cluster, reason| cluster.allow(reason, "each action is denied in turn")).finish()
 }
 
 #[test]

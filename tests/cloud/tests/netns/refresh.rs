@@ -38,5 +38,5 @@ fn launching_all_at_once_keeps_quorum() -> Result<()> {
 /// No spare exists when the members are told to leave, so the cluster may have to be restored.
 #[test]
 fn terminating_all_at_once_loses_nothing() -> Result<()> {
-    refreshed("terminate-all", 0, 100)?.finish()
+    refreshed("terminate-all", 0, 100)?.allow_recovery().finish()
 }

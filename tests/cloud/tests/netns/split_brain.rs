@@ -41,7 +41,7 @@ fn invisible(name: &str, reason: &str, hide: impl FnOnce(&Cluster, &[Instance]) 
     hide(&cluster, &old)?;
     launch_waiting(&cluster, &old, reason)?;
     cluster.check_nothing_lost()?;
-    cluster.finish()
+    cluster.allow("DiscoveryFailed", "the old instances can be unlisted").finish()
 }
 
 fn elsewhere(reason: &str, moved: Conditions) -> Result<()> {
@@ -81,5 +81,5 @@ fn replacement_that_is_not_listed_yet_starts_no_second_cluster() -> Result<()> {
     cluster.wait_settled()?;
     cluster.check_nothing_lost()?;
     cluster.check_epoch(1)?;
-    cluster.finish()
+    cluster.allow("DiscoveryFailed", "the replacement is unlisted").finish()
 }

@@ -40,7 +40,7 @@ fn sigkill_right_after_the_hook_loses_nothing() -> Result<()> {
         wait_terminated_by_hook(&cluster, &voters[..count])?;
         cluster.check_nothing_lost()?;
     }
-    cluster.finish()
+    cluster.allow_recovery().finish()
 }
 
 #[test]
@@ -52,7 +52,7 @@ fn sigterm_that_bypasses_the_hook_loses_nothing() -> Result<()> {
         cluster.cloud.terminate(&cluster.wait_settled()?[..count])?;
         cluster.check_nothing_lost()?;
     }
-    cluster.finish()
+    cluster.allow_recovery().finish()
 }
 
 #[test]
@@ -69,7 +69,7 @@ fn two_killed_without_warning_lose_at_most_two_seconds_of_writes() -> Result<()>
         lost.iter().all(|&acknowledged| acknowledged <= killed && killed - acknowledged <= Duration::from_secs(2));
     ensure!(recent, "killed at {killed:?}, lost writes acknowledged at {lost:?}");
     cluster.check_epoch(2)?;
-    cluster.finish()
+    cluster.allow_recovery().finish()
 }
 
 #[test]

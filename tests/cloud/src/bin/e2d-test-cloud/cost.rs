@@ -58,7 +58,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
         let (rate, monthly) = ((after - before) as f64 / window, dollars * MONTH.as_secs_f64() / window);
         println!("| {name} | {rate:.1} | ${monthly:.2} | {} |", counts.join(", "));
     }
-    clusters.into_iter().try_for_each(|(_, cluster)| cluster.finish())
+    clusters.into_iter().try_for_each(|(_, cluster)| cluster.close())
 }
 
 fn start(load: Load, image: Image) -> Result<Cluster> {

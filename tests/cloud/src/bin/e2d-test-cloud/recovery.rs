@@ -42,7 +42,7 @@ fn measure() -> Result<Vec<Duration>> {
     let mut plain = Cluster::with_image("bench-plain", Box::new(plain_etcd))?;
     plain.start_writer(20)?;
     let mut times = vec![scale_out(&plain)?];
-    plain.finish()?;
+    plain.close()?;
 
     let mut cluster = Cluster::new("bench-recovery")?;
     cluster.start_writer(20)?;
@@ -68,7 +68,7 @@ fn measure() -> Result<Vec<Duration>> {
             cloud.wait_state(&voters[..count], InstanceState::Terminated)?;
         }
     }
-    cluster.finish()?;
+    cluster.close()?;
     Ok(times)
 }
 

@@ -37,7 +37,7 @@ pub(crate) fn run() -> Result<()> {
             }
         }
     })?;
-    cluster.finish()
+    cluster.close()
 }
 
 fn connect(cluster: &Cluster) -> Result<TcpStream> {
