@@ -59,6 +59,7 @@ impl Status {
         if !(is_paused && world.is_scaled_to_zero()) {
             let check = |one| health::controller(world, one).and_then(|()| health::e2d(one, false)).err();
             problems.extend(world.controllers.iter().filter_map(check).chain(health::backups(world).err()));
+            problems.extend(world.controllers.iter().filter_map(|one| health::ec2(one).err()));
         }
         let state = match record.pause.as_ref().map(|pause| pause.phase) {
             Some(Phase::Draining | Phase::Stopping) => "pausing",

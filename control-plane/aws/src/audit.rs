@@ -3,6 +3,7 @@
 use crate::attachments::any_of;
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, optional};
+use crate::network::PAGE_SIZE;
 use aws_sdk_s3::types::BucketVersioningStatus;
 
 impl Aws {
@@ -32,8 +33,9 @@ impl Aws {
     /// Lists the unencrypted volumes that are attached to these instances.
     pub async fn unencrypted_volumes(&self, instances: &[String]) -> Result<Vec<String>, AwsError> {
         let Some(filter) = any_of("attachment.instance-id", instances) else { return Ok(Vec::new()) };
-        let volumes = self.ec2().describe_volumes().filters(filter).send().await.action("ec2:DescribeVolumes")?.volumes;
-        let unencrypted = volumes.into_iter().flatten().filter(|volume| volume.encrypted != Some(true));
+        let pages = self.ec2().describe_volumes().filters(filter).into_paginator().page_size(PAGE_SIZE);
+        let volumes = pages.items().send().try_collect().await.action("ec2:DescribeVolumes")?;
+        let unencrypted = volumes.into_iter().filter(|volume| volume.encrypted != Some(true));
         Ok(unencrypted.filter_map(|volume| volume.volume_id).collect())
     }
 }

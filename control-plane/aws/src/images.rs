@@ -2,7 +2,7 @@
 
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, optional};
-use crate::network::{filter, filters};
+use crate::network::{PAGE_SIZE, filter, filters};
 use crate::stacks::text;
 
 /// An AMI.
@@ -26,7 +26,8 @@ impl Aws {
             .set_filters(Some(filters(matching)))
             .filters(filter("state", "available"))
             .include_deprecated(true);
-        let found = request.into_paginator().items().send().try_collect().await.action("ec2:DescribeImages")?;
+        let pages = request.into_paginator().page_size(PAGE_SIZE);
+        let found = pages.items().send().try_collect().await.action("ec2:DescribeImages")?;
         let images = found.into_iter().map(|image| Image {
             id: text(image.image_id),
             name: text(image.name),

@@ -2,7 +2,7 @@
 
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, optional};
-use crate::network::{filter, filters};
+use crate::network::{PAGE_SIZE, filter, filters};
 use crate::stacks::text;
 use aws_sdk_ec2::types::NetworkInterfaceStatus;
 
@@ -22,7 +22,12 @@ pub struct GroupMember {
 impl Aws {
     /// Lists the network interfaces in a security group.
     pub async fn security_group_members(&self, group: &str) -> Result<Vec<GroupMember>, AwsError> {
-        let pages = self.ec2().describe_network_interfaces().filters(filter("group-id", group)).into_paginator();
+        let pages = self
+            .ec2()
+            .describe_network_interfaces()
+            .filters(filter("group-id", group))
+            .into_paginator()
+            .page_size(PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:DescribeNetworkInterfaces")?;
         let members = found.into_iter().map(|interface| GroupMember {
             id: text(interface.network_interface_id),
@@ -41,7 +46,8 @@ impl Aws {
 
     /// Lists the IDs of the EBS volumes that match all EC2 filters.
     pub async fn volume_ids(&self, matching: &[(&str, &str)]) -> Result<Vec<String>, AwsError> {
-        let pages = self.ec2().describe_volumes().set_filters(Some(filters(matching))).into_paginator();
+        let pages =
+            self.ec2().describe_volumes().set_filters(Some(filters(matching))).into_paginator().page_size(PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:DescribeVolumes")?;
         Ok(found.into_iter().filter_map(|volume| volume.volume_id).collect())
     }

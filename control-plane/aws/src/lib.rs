@@ -22,7 +22,7 @@ mod routes;
 mod settings;
 mod stacks;
 
-pub use attachments::{Interface, Launch};
+pub use attachments::{Interface, Launch, Partial};
 pub use change_sets::{ChangeAction, ChangeSet, ResourceChange, TemplateSource};
 pub use client::{Aws, Caller};
 pub use error::{AwsError, ErrorKind};

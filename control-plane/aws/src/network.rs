@@ -6,6 +6,11 @@ use crate::stacks::text;
 use aws_sdk_ec2::types::{Filter, Tag, VpcAttributeName, VpcCidrBlockStateCode};
 use std::collections::BTreeMap;
 
+/// EC2 paginates only if a request has a page size. Without one, it can time out or fail in a large account.
+pub(crate) const PAGE_SIZE: i32 = 500;
+/// The maximum for route tables and prefix lists.
+pub(crate) const SMALL_PAGE_SIZE: i32 = 100;
+
 type Tags = BTreeMap<String, String>;
 
 /// A VPC.
@@ -60,7 +65,8 @@ fn tags(tags: &[Tag]) -> Tags {
 impl Aws {
     /// Lists the VPCs that match all EC2 filters.
     pub async fn vpcs(&self, matching: &[(&str, &str)]) -> Result<Vec<Vpc>, AwsError> {
-        let pages = self.ec2().describe_vpcs().set_filters(Some(filters(matching))).into_paginator();
+        let pages =
+            self.ec2().describe_vpcs().set_filters(Some(filters(matching))).into_paginator().page_size(PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:DescribeVpcs")?;
         let vpcs = found.iter().map(|vpc| {
             let blocks = vpc.cidr_block_association_set().iter().filter(|block| {
@@ -85,7 +91,8 @@ impl Aws {
 
     /// Lists the subnets that match all EC2 filters.
     pub async fn subnets(&self, matching: &[(&str, &str)]) -> Result<Vec<Subnet>, AwsError> {
-        let pages = self.ec2().describe_subnets().set_filters(Some(filters(matching))).into_paginator();
+        let pages =
+            self.ec2().describe_subnets().set_filters(Some(filters(matching))).into_paginator().page_size(PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:DescribeSubnets")?;
         let subnets = found.iter().map(|subnet| Subnet {
             id: text(subnet.subnet_id()),
@@ -98,7 +105,12 @@ impl Aws {
 
     /// Lists a VPC's route tables.
     pub async fn subnet_routing(&self, vpc: &str) -> Result<Vec<SubnetRouting>, AwsError> {
-        let pages = self.ec2().describe_route_tables().filters(filter("vpc-id", vpc)).into_paginator();
+        let pages = self
+            .ec2()
+            .describe_route_tables()
+            .filters(filter("vpc-id", vpc))
+            .into_paginator()
+            .page_size(SMALL_PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:DescribeRouteTables")?;
         let tables = found.iter().map(|table| {
             let default = table.routes().iter().find(|route| route.destination_cidr_block() == Some("0.0.0.0/0"));
@@ -115,33 +127,47 @@ impl Aws {
 
     /// Lists the IDs of the security groups that match all EC2 filters.
     pub async fn security_group_ids(&self, matching: &[(&str, &str)]) -> Result<Vec<String>, AwsError> {
-        let pages = self.ec2().describe_security_groups().set_filters(Some(filters(matching))).into_paginator();
+        let pages = self
+            .ec2()
+            .describe_security_groups()
+            .set_filters(Some(filters(matching)))
+            .into_paginator()
+            .page_size(PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:DescribeSecurityGroups")?;
         Ok(found.into_iter().filter_map(|group| group.group_id).collect())
     }
 
     /// Returns the tags of all managed prefix lists by ID. The API documents no tag filter.
     pub async fn prefix_lists(&self) -> Result<BTreeMap<String, Tags>, AwsError> {
-        let pages = self.ec2().describe_managed_prefix_lists().into_paginator();
+        let pages = self.ec2().describe_managed_prefix_lists().into_paginator().page_size(SMALL_PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:DescribeManagedPrefixLists")?;
         Ok(found.iter().map(|list| (text(list.prefix_list_id()), tags(list.tags()))).collect())
     }
 
     /// Lists the CIDRs of a managed prefix list.
     pub async fn prefix_list_entries(&self, id: &str) -> Result<Vec<String>, AwsError> {
-        let pages = self.ec2().get_managed_prefix_list_entries().prefix_list_id(id).into_paginator();
+        let pages =
+            self.ec2().get_managed_prefix_list_entries().prefix_list_id(id).into_paginator().page_size(SMALL_PAGE_SIZE);
         let found = pages.items().send().try_collect().await.action("ec2:GetManagedPrefixListEntries")?;
         Ok(found.into_iter().filter_map(|entry| entry.cidr).collect())
     }
 
     /// Lists the IDs of the public hosted zones with exactly this name.
     pub async fn public_zones(&self, name: &str) -> Result<Vec<String>, AwsError> {
-        let request = self.route53().list_hosted_zones_by_name().dns_name(name);
-        let found = request.send().await.action("route53:ListHostedZonesByName")?;
         // The name only selects where the listing starts.
-        let zones = (found.hosted_zones().iter())
-            .filter(|zone| zone.name().trim_end_matches('.').eq_ignore_ascii_case(name))
-            .filter(|zone| zone.config().is_none_or(|config| !config.private_zone));
-        Ok(zones.map(|zone| zone.id().trim_start_matches("/hostedzone/").into()).collect())
+        let is_match = |other: &str| other.trim_end_matches('.').eq_ignore_ascii_case(name);
+        let (mut ids, mut start) = (Vec::new(), None);
+        loop {
+            let request = self.route53().list_hosted_zones_by_name().dns_name(name).set_hosted_zone_id(start);
+            let page = request.send().await.action("route53:ListHostedZonesByName")?;
+            let zones = (page.hosted_zones().iter())
+                .filter(|zone| is_match(zone.name()))
+                .filter(|zone| zone.config().is_none_or(|config| !config.private_zone));
+            ids.extend(zones.map(|zone| zone.id().trim_start_matches("/hostedzone/").to_owned()));
+            start = page.next_hosted_zone_id;
+            if start.is_none() || !page.next_dns_name.as_deref().is_some_and(is_match) {
+                return Ok(ids);
+            }
+        }
     }
 }

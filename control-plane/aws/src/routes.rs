@@ -2,6 +2,7 @@
 
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, optional};
+use crate::network::SMALL_PAGE_SIZE;
 use aws_sdk_ec2::types::{Filter, RouteOrigin, RouteState, RouteTable};
 use std::collections::BTreeMap;
 
@@ -63,7 +64,7 @@ impl Aws {
 
     async fn tables_where(&self, name: &str, values: &[String]) -> Result<Vec<RouteTable>, AwsError> {
         let filter = Filter::builder().name(name).set_values(Some(values.to_vec())).build();
-        let tables = self.ec2().describe_route_tables().filters(filter).into_paginator().items().send();
-        tables.try_collect().await.action("ec2:DescribeRouteTables")
+        let tables = self.ec2().describe_route_tables().filters(filter).into_paginator().page_size(SMALL_PAGE_SIZE);
+        tables.items().send().try_collect().await.action("ec2:DescribeRouteTables")
     }
 }

@@ -83,7 +83,8 @@ pub(super) async fn groups(target: &Target, world: &World) -> Result<()> {
 
 pub(super) async fn instances(target: &Target, world: &World) -> Result<()> {
     let replace = "replace the instances with `control-plane roll --force`";
-    for controller in &world.controllers {
+    let described = || world.controllers.iter().filter(|controller| controller.lookup_failure.is_none());
+    for controller in described() {
         let Controller { interface, launch, .. } = controller;
         let is_attached = interface.instance.is_some() && interface.instance.as_deref() == controller.instance();
         require(
@@ -94,7 +95,8 @@ pub(super) async fn instances(target: &Target, world: &World) -> Result<()> {
         let requires_tokens = launch.as_ref().is_some_and(|launch| launch.requires_imds_v2);
         require(requires_tokens, format!("{controller} does not require IMDSv2"), replace)?;
     }
-    let instances: Vec<String> = world.controllers.iter().filter_map(Controller::instance).map(str::to_owned).collect();
+    let instances: Vec<String> = described().filter_map(Controller::instance).map(str::to_owned).collect();
     let volumes = target.aws.unencrypted_volumes(&instances).await?;
-    require(volumes.is_empty(), format!("unencrypted controller volumes: {}", volumes.join(", ")), replace)
+    require(volumes.is_empty(), format!("unencrypted controller volumes: {}", volumes.join(", ")), replace)?;
+    Ok(world.controllers.iter().try_for_each(health::ec2)?)
 }

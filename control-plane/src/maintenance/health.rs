@@ -62,6 +62,13 @@ pub(super) fn activities(group: &str) -> String {
     format!("see `aws autoscaling describe-scaling-activities --auto-scaling-group-name {group}`")
 }
 
+/// Checks that EC2 has described a controller's instance and interface.
+pub(crate) fn ec2(controller: &Controller) -> Result<(), Problem> {
+    let Some(cause) = &controller.lookup_failure else { return Ok(()) };
+    let hint = format!("check the AWS Health Dashboard for an outage in {}", controller.zone);
+    Err(Problem::new(Code::AwsUnreachable, format!("EC2 cannot describe {controller}: {cause}"), hint))
+}
+
 /// Checks that e2d reports no problem, other than a failed peer if that is expected.
 pub(crate) fn e2d(controller: &Controller, expect_peer_down: bool) -> Result<(), Problem> {
     let cause = match &controller.etcd {

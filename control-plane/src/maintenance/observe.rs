@@ -6,6 +6,7 @@ use super::world::{Controller, World};
 use crate::code::Code;
 use crate::deployed::{Admin, Deployed};
 use anyhow::Result;
+use control_plane_aws::Interface;
 use futures_util::future::try_join_all;
 use std::net::IpAddr;
 
@@ -24,7 +25,7 @@ impl Clients {
         Ok(Self { deployed: deployed.clone(), admin, e2d: E2d::new(&deployed.outputs, &secrets)? })
     }
 
-    /// Fails if an AWS request does. An unreachable controller is part of the result.
+    /// Fails if an AWS request does. An unreachable controller, or an outage of EC2 in its zone, is part of the result.
     pub(crate) async fn observe(&self) -> Result<World> {
         let Deployed { target, outputs, .. } = &self.deployed;
         let agents = Box::pin(target.aws.groups_tagged(&target.names.agent_tags())).await?;
@@ -41,9 +42,9 @@ impl Clients {
         let (aws, slots) = (&self.deployed.target.aws, &self.deployed.outputs.controllers);
         let (names, ids): (Vec<_>, Vec<_>) =
             slots.iter().map(|slot| (slot.group.clone(), slot.network_interface_id.clone())).unzip();
-        let (groups, interfaces) = (aws.groups(&names).await?, aws.interfaces(&ids).await?);
+        let groups = aws.groups(&names).await?;
         let instances: Vec<String> = groups.iter().filter_map(|group| Some(group.active()?.id.clone())).collect();
-        let launches = aws.launches(&instances).await?;
+        let (interfaces, launches) = tokio::try_join!(aws.lookup_interfaces(&ids), aws.lookup_launches(&instances))?;
         let missing = |resource: &str| {
             Code::StackResourceMissing
                 .error(format!("{resource} of stack {} no longer exists", self.deployed.stack.name))
@@ -51,16 +52,19 @@ impl Clients {
         };
         let describe = |slot: &control_plane_stack::Controller| {
             let group = groups.iter().find(|group| group.name == slot.group).ok_or_else(|| missing(&slot.group))?;
-            let interface = interfaces.iter().find(|interface| interface.id == slot.network_interface_id);
+            let id = &slot.network_interface_id;
+            let unknown = interfaces.unresolved.get(id).map(|_| Interface { id: id.clone(), ..Interface::default() });
+            let interface = interfaces.found.iter().find(|interface| interface.id == *id).cloned().or(unknown);
+            let failure = interfaces.unresolved.get(id).or_else(|| launches.unresolved.get(&group.active()?.id));
             Ok(Controller {
                 zone: slot.zone.clone(),
                 address: slot.address,
                 group: group.clone(),
-                interface: interface.ok_or_else(|| missing(&slot.network_interface_id))?.clone(),
-                launch: launches
-                    .iter()
+                interface: interface.ok_or_else(|| missing(id))?,
+                launch: (launches.found.iter())
                     .find(|launch| group.active().is_some_and(|one| one.id == launch.instance))
                     .cloned(),
+                lookup_failure: failure.map(ToString::to_string),
                 launch_failure: None,
                 api: Err("no instance".into()),
                 etcd: Err("no instance".into()),

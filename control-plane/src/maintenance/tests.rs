@@ -166,3 +166,20 @@ fn resume_refuses_to_skip_a_minor_version_or_to_start_agents_on_other_data() {
     model.run(Task::Resume { force: true }).unwrap();
     assert_running(&model);
 }
+
+#[test]
+fn a_zone_outage_leaves_the_controllers_in_the_status_and_blocks_a_roll() {
+    let mut model = outdated(3);
+    let controllers = |model: &Model| {
+        let status = Status::new(Summary::default(), &model.world, &model.record);
+        let codes: Vec<Code> = status.problems.iter().map(|problem| problem.code).collect();
+        (serde_json::to_value(status).unwrap()["controllers"].take(), codes)
+    };
+    let (healthy, _) = controllers(&model);
+    let affected = &mut model.world.controllers[1];
+    affected.lookup_failure = Some("unavailable".into());
+    assert_eq!(controllers(&model), (healthy, vec![Code::AwsUnreachable]));
+    let options = RollOptions::default();
+    let blocked = super::plan::roll::next(&model.world, &model.record, &[], options).err();
+    assert_eq!(blocked.map(|problem| problem.code), Some(Code::AwsUnreachable));
+}

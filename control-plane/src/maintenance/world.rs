@@ -24,6 +24,8 @@ pub(crate) struct Controller {
     pub(crate) group: Group,
     pub(crate) interface: Interface,
     pub(crate) launch: Option<Launch>,
+    /// Why EC2 cannot describe the instance or the interface. Then `launch` is missing, or `interface` has only its ID.
+    pub(crate) lookup_failure: Option<String>,
     /// Why the group failed to launch an instance.
     pub(crate) launch_failure: Option<String>,
     /// The version of the API server, if it is ready.

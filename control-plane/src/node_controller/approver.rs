@@ -77,7 +77,7 @@ impl Approver<'_> {
         let names: BTreeSet<&str> = csrs.iter().filter_map(|csr| approval::requesting_node(&csr.spec)).collect();
         let requesters = nodes.iter().filter(|node| names.contains(node.name.as_str()));
         let ids: Vec<String> = requesters.filter_map(|node| node.instance.clone()).collect();
-        let found = self.ec2?.instances(&ids).await;
+        let found = self.ec2?.lookup(&ids).await.map(|lookup| lookup.found);
         Some(
             found
                 .inspect_err(|error| output::note(&format!("{}: {error}", Code::NodeInstanceLookupFailed)))

@@ -37,15 +37,23 @@ async fn sweep(
     let maps = Api::<ConfigMap>::namespaced(client.clone(), "kube-system");
     let map_error = || Code::ApiRequestFailed.error(format!("cannot access ConfigMap kube-system/{CONFIG_MAP}"));
     let mut map = maps.get_opt(CONFIG_MAP).await.with_context(map_error)?.unwrap_or_default();
-    let history = History { locations: map.data.take().unwrap_or_default(), absent_since };
+    let mut history = History { locations: map.data.take().unwrap_or_default(), absent_since };
     let nodes = node::list(client).await?;
     let mut ids = cleanup::query(&nodes, &history);
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
     ids.push(own_id.into());
-    let listed = ec2.instances(&ids).await.map_err(|error| Code::NodeInstanceLookupFailed.error(error.to_string()))?;
-    let plan = cleanup::plan(&nodes, &listed, own_id, &history, Instant::now()).ok_or_else(|| {
+    let lookup = ec2.lookup(&ids).await.map_err(|error| Code::NodeInstanceLookupFailed.error(error.to_string()))?;
+    if let Some(error) = lookup.unresolved.get(own_id) {
+        return Err(Code::NodeInstanceLookupFailed.error(error.to_string()).into());
+    }
+    // During a zone outage, only the state `terminated` is evidence.
+    let is_partial = !lookup.unresolved.is_empty();
+    if is_partial {
+        history.absent_since.clear();
+    }
+    let plan = cleanup::plan(&nodes, &lookup.found, own_id, &history, Instant::now()).ok_or_else(|| {
         let message = format!("EC2 does not list this instance, {own_id}, as running; check the account and region");
         Code::NodeInstanceLookupFailed.error(message)
     })?;
@@ -60,7 +68,7 @@ async fn sweep(
         };
         written.with_context(map_error)?;
     }
-    Ok(plan.history.absent_since)
+    Ok(if is_partial { BTreeMap::new() } else { plan.history.absent_since })
 }
 
 /// Deletes a Node unless it has changed since it was listed. The next sweep retries a failure.

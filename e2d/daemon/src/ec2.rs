@@ -3,9 +3,10 @@
 use crate::config::discovery::Discovery;
 use e2d_aws::Login;
 use e2d_core::cloud::InstanceState;
-use e2d_ec2::{Client, Error, Identity, Imds, Instance, Membership};
+use e2d_ec2::{Client, Error, Identity, Imds, Instance, Lookup, Membership};
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
-use tokio::sync::OnceCell;
+use tokio::sync::{Mutex, OnceCell};
 
 /// Clients that connect on first use, so that AWS is never in the start path (S17).
 pub(crate) struct Session {
@@ -13,6 +14,8 @@ pub(crate) struct Session {
     login: Login,
     identity: OnceCell<Identity>,
     client: OnceCell<Client>,
+    /// The ids from the last complete discovery by tags.
+    last_tagged: Mutex<BTreeSet<String>>,
 }
 
 /// The result of one discovery.
@@ -22,9 +25,16 @@ pub(crate) struct Discovered {
     pub(crate) instances: Vec<Instance>,
     /// Signs of a wrong `--peer-discovery`. For a new instance they can be transient.
     pub(crate) problems: Vec<String>,
+    /// Matching instances that EC2 could not describe, as during an outage of their zone.
+    pub(crate) unresolved: BTreeMap<String, Error>,
 }
 
 impl Discovered {
+    fn of(Lookup { mut found, unresolved }: Lookup) -> Self {
+        found.retain(|instance| instance.state == InstanceState::Running);
+        Self { instances: found, problems: vec![], unresolved }
+    }
+
     /// Returns each instance's address with the family and port of `own`.
     pub(crate) fn addresses(&self, own: SocketAddr) -> impl Iterator<Item = SocketAddr> {
         let addresses = self.instances.iter().flat_map(|instance| &instance.addresses);
@@ -41,6 +51,7 @@ impl Session {
             login,
             identity: OnceCell::new(),
             client: OnceCell::new(),
+            last_tagged: Mutex::default(),
         }
     }
 
@@ -63,22 +74,42 @@ impl Session {
         let Identity { instance_id, account_id, region, .. } = self.identity().await?;
         let own = format!("this instance ({instance_id}, account {account_id}, region {region})");
         let mut found = match discovery {
-            Discovery::Tags(tags) => {
-                Discovered { instances: self.client().await?.tagged(tags).await?, problems: vec![] }
-            }
+            Discovery::Tags(tags) => Box::pin(self.with_tags(tags)).await?,
             Discovery::Groups(names) => self.in_groups(names).await?,
             Discovery::OwnGroup => match self.membership().await? {
                 Some(member) => self.in_groups(&[member.group]).await?,
                 None => Discovered {
-                    instances: vec![],
                     problems: vec![format!("{own} is not listed in any Auto Scaling group")],
+                    ..Discovered::default()
                 },
             },
         };
-        if found.problems.is_empty() && !found.instances.iter().any(|instance| instance.id == *instance_id) {
+        let matches = found.unresolved.contains_key(instance_id)
+            || found.instances.iter().any(|instance| instance.id == *instance_id);
+        if found.problems.is_empty() && !matches {
             found.problems.push(format!("{own} is not listed among those that match --peer-discovery"));
         }
         Ok(found)
+    }
+
+    /// A search by tags fails during a zone outage. Then the ids come from `ec2:DescribeTags`, or from the last search.
+    async fn with_tags(&self, tags: &[(String, String)]) -> Result<Discovered, Error> {
+        let client = self.client().await?;
+        let error = match client.tagged(tags).await {
+            Ok(instances) => {
+                *self.last_tagged.lock().await = instances.iter().map(|instance| instance.id.clone()).collect();
+                return Ok(Discovered { instances, ..Discovered::default() });
+            }
+            Err(error) if error.may_be_zonal() => error,
+            Err(error) => return Err(error),
+        };
+        let ids = match client.tagged_ids(tags).await {
+            Ok(ids) => ids,
+            Err(_) => self.last_tagged.lock().await.clone(),
+        };
+        let ids: Vec<String> = ids.into_iter().collect();
+        let lookup = client.lookup_each(&ids).await;
+        if lookup.found.is_empty() { Err(error) } else { Ok(Discovered::of(lookup)) }
     }
 
     async fn in_groups(&self, names: &[String]) -> Result<Discovered, Error> {
@@ -89,8 +120,6 @@ impl Session {
             missing.map(|name| format!("Auto Scaling group {name:?} does not exist in this account and region"));
         let problems = problems.collect();
         let ids: Vec<String> = groups.into_values().flatten().collect();
-        let mut instances = client.instances(&ids).await?;
-        instances.retain(|instance| instance.state == InstanceState::Running);
-        Ok(Discovered { instances, problems })
+        Ok(Discovered { problems, ..Discovered::of(client.lookup(&ids).await?) })
     }
 }

@@ -22,6 +22,18 @@ pub enum Error {
 }
 
 impl Error {
+    /// Returns whether AWS responded with this error code.
+    #[must_use]
+    pub fn has_code(&self, code: &str) -> bool {
+        matches!(self, Self::Failed { cause, .. } if cause.split(':').next() == Some(code))
+    }
+
+    /// Returns whether a zone outage can be the cause, so that a request about other zones may succeed.
+    #[must_use]
+    pub fn may_be_zonal(&self) -> bool {
+        matches!(self, Self::Failed { .. }) && !self.has_code("RequestLimitExceeded")
+    }
+
     pub(crate) fn of<E: ProvideErrorMetadata + std::error::Error + 'static>(action: &'static str, error: &E) -> Self {
         let cause = match error.code() {
             Some("UnauthorizedOperation" | "AccessDenied" | "AccessDeniedException") => return Self::Denied(action),

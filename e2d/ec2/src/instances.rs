@@ -1,14 +1,26 @@
 //! `ec2:DescribeInstances`.
+//!
+//! During a zone outage, a request fails unless it names instance ids, all of them in other zones. A filter by id does
+//! not count as naming them.
 
 use crate::{Client, Error};
+use aws_config::retry::RetryConfig;
+use aws_config::timeout::TimeoutConfig;
 use aws_sdk_ec2::types::{self, Filter, InstanceStateName};
 use e2d_core::cloud::InstanceState;
 use e2d_core::lineage::LaunchInfo;
+use futures_util::future::join_all;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::time::Duration;
 
 const ACTION: &str = "ec2:DescribeInstances";
 /// EC2's limit on filter values in one request.
 const MAX_FILTER_VALUES: usize = 200;
+/// Requests for single instances that are in flight together.
+const CONCURRENT_LOOKUPS: usize = 10;
+/// Short, because the instances of an impaired zone delay the result for the others.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// One EC2 instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -25,7 +37,75 @@ pub struct Instance {
     pub launch: Option<LaunchInfo>,
 }
 
+/// The result of [`Client::lookup`]. EC2 does not list an id that is in neither field.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Lookup {
+    /// The instances that EC2 listed, in any state.
+    pub found: Vec<Instance>,
+    /// The ids about which nothing is known, each with the cause.
+    pub unresolved: BTreeMap<String, Error>,
+}
+
 impl Client {
+    /// Like [`Self::instances`], but returns the instances of the other zones during a zone outage.
+    ///
+    /// Fails if no instance can be described.
+    pub async fn lookup(&self, ids: &[String]) -> Result<Lookup, Error> {
+        match self.instances(ids).await {
+            Ok(found) => Ok(Lookup { found, unresolved: BTreeMap::new() }),
+            Err(error) if error.may_be_zonal() => {
+                let lookup = self.lookup_each(ids).await;
+                if lookup.found.is_empty() { Err(error) } else { Ok(lookup) }
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Describes each instance in its own request.
+    ///
+    /// An id that EC2 does not know is unresolved too: AWS does not document which error an impaired zone causes.
+    pub async fn lookup_each(&self, ids: &[String]) -> Lookup {
+        let mut lookup = Lookup::default();
+        for ids in ids.chunks(CONCURRENT_LOOKUPS) {
+            let requests: Vec<_> = ids.iter().map(|id| Box::pin(self.describe_one(id))).collect();
+            let results = join_all(requests).await;
+            for (id, result) in ids.iter().zip(results) {
+                match result {
+                    Ok(instance) => lookup.found.push(instance),
+                    Err(error) => drop(lookup.unresolved.insert(id.clone(), error)),
+                }
+            }
+        }
+        lookup
+    }
+
+    async fn describe_one(&self, id: &str) -> Result<Instance, Error> {
+        let retries = self.ec2.config().retry_config().cloned().unwrap_or_else(RetryConfig::standard);
+        let attempts = retries.max_attempts().min(2);
+        let config = aws_sdk_ec2::Config::builder()
+            .retry_config(retries.with_max_attempts(attempts))
+            .timeout_config(TimeoutConfig::builder().operation_timeout(LOOKUP_TIMEOUT).build());
+        let request = self.ec2.describe_instances().instance_ids(id).customize().config_override(config);
+        let response = request.send().await.map_err(|error| Error::of(ACTION, &error))?;
+        let found = self.convert_all(response.reservations()).into_iter().find(|instance| instance.id == id);
+        found.ok_or_else(|| Error::Failed { action: ACTION, cause: format!("{id} is not listed") })
+    }
+
+    /// Lists the ids of the instances that have all of `tags`, in any state, with `ec2:DescribeTags`.
+    pub async fn tagged_ids(&self, tags: &[(String, String)]) -> Result<BTreeSet<String>, Error> {
+        let mut common: Option<BTreeSet<String>> = None;
+        for (key, value) in tags {
+            let filters = [("resource-type", "instance"), ("key", key), ("value", value)];
+            let filters = filters.map(|(name, value)| Filter::builder().name(name).values(value).build());
+            let pages = self.ec2.describe_tags().set_filters(Some(filters.into())).into_paginator().page_size(1000);
+            let found = pages.items().send().try_collect().await;
+            let found = found.map_err(|error| Error::of("ec2:DescribeTags", &error))?;
+            let ids = found.into_iter().filter_map(|tag| tag.resource_id);
+            common = Some(ids.filter(|id| common.as_ref().is_none_or(|common| common.contains(id))).collect());
+        }
+        Ok(common.unwrap_or_default())
+    }
+
     /// Lists instances in any state. Unknown ids are omitted.
     pub async fn instances(&self, ids: &[String]) -> Result<Vec<Instance>, Error> {
         let mut found = Vec::new();
@@ -49,12 +129,18 @@ impl Client {
         let mut pages = request.into_paginator().page_size(100).send();
         let mut found = Vec::new();
         while let Some(page) = pages.try_next().await.map_err(|error| Error::of(ACTION, &error))? {
-            for reservation in page.reservations() {
-                let instances = reservation.instances().iter();
-                found.extend(instances.filter_map(|instance| self.convert(instance, reservation.owner_id())));
-            }
+            found.extend(self.convert_all(page.reservations()));
         }
         Ok(found)
+    }
+
+    fn convert_all(&self, reservations: &[types::Reservation]) -> Vec<Instance> {
+        let mut found = Vec::new();
+        for reservation in reservations {
+            let instances = reservation.instances().iter();
+            found.extend(instances.filter_map(|instance| self.convert(instance, reservation.owner_id())));
+        }
+        found
     }
 
     fn convert(&self, instance: &types::Instance, account: Option<&str>) -> Option<Instance> {

@@ -11,7 +11,7 @@ mod instances;
 pub use error::Error;
 pub use groups::{Hook, Membership, Transition};
 pub use imds::{Identity, Imds};
-pub use instances::Instance;
+pub use instances::{Instance, Lookup};
 
 use aws_config::SdkConfig;
 use aws_config::retry::RetryConfig;

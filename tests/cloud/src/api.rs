@@ -26,6 +26,7 @@ impl Api {
 
     pub(crate) fn call(&self, scope: &Scope, query: &Query) -> Result<Element> {
         let moto = &mut *lock(&self.moto);
+        ec2::admit(&lock(&self.state), query)?;
         match query.get("Action") {
             "DescribeInstances" => {
                 let response = moto.call(&ec2::in_any_state(query))?;
@@ -40,7 +41,7 @@ impl Api {
                 autoscaling::update_action(&mut lock(&self.state), query)
             }
             "DescribeNetworkInterfaces" => {
-                let response = moto.call(query)?;
+                let response = moto.call(&query.unpaged())?;
                 Ok(ec2::describe_interfaces(&lock(&self.state), query, response))
             }
             "DescribeRouteTables" => {

@@ -11,6 +11,42 @@ fn state_filter(query: &Query) -> Option<String> {
     Some(format!("{}.Value", name.strip_suffix(".Name")?))
 }
 
+/// Fails the requests that the API reference says EC2 fails, during a zone outage or in a large account.
+pub(crate) fn admit(state: &State, query: &Query) -> Result<(), ApiError> {
+    const INDEXED_FILTERS: [&str; 7] = [
+        "attachment.instance-id",
+        "group-id",
+        "mac-address",
+        "private-dns-name",
+        "private-ip-address",
+        "subnet-id",
+        "vpc-id",
+    ];
+    let is_paginated = query.params.contains_key("MaxResults");
+    match query.get("Action") {
+        "DescribeInstances" => {
+            let ids = query.list("InstanceId");
+            if is_paginated && !ids.is_empty() {
+                let message = "The parameter instancesSet cannot be used with the parameter maxResults";
+                return Err(ApiError::new("ec2", 400, "InvalidParameterCombination", message));
+            }
+            let Some(zone) = &state.conditions.impaired_zone else { return Ok(()) };
+            let is_affected = |instance: &Instance| instance.zone == *zone && ids.contains(&instance.id.as_str());
+            if ids.is_empty() || state.instances.iter().any(is_affected) {
+                return Err(ApiError::new("ec2", 503, "Unavailable", "The service is unavailable."));
+            }
+        }
+        "DescribeNetworkInterfaces" if state.conditions.many_interfaces && !is_paginated => {
+            let is_indexed = query.params.values().any(|value| INDEXED_FILTERS.contains(&value.as_str()));
+            if !is_indexed {
+                return Err(ApiError::new("ec2", 400, "OperationNotPermitted", "Use pagination or a filter."));
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
 /// The query for moto, whose instances change state before their processes do.
 pub(crate) fn in_any_state(query: &Query) -> Query {
     let mut query = query.unpaged();
@@ -91,6 +127,11 @@ pub(crate) fn describe_interfaces(state: &State, query: &Query, mut response: El
     }
     if query.params.values().any(|value| value == "available") {
         interfaces.retain(|interface| interface.text("status") == "available");
+    }
+    if query.params.contains_key("MaxResults")
+        && let Some(token) = query.page(interfaces, state.conditions.page_size)
+    {
+        response.set("nextToken", &token);
     }
     response
 }

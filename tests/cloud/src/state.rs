@@ -33,6 +33,10 @@ pub struct OperatorFaults {
 pub struct Conditions {
     /// Services whose requests hang: `ec2`, `autoscaling`, `s3` or `imds`.
     pub outages: Vec<&'static str>,
+    /// Zone with a service disruption. For every caller, `DescribeInstances` fails unless it names only instances elsewhere.
+    pub impaired_zone: Option<String>,
+    /// Reject `DescribeNetworkInterfaces` without pagination or an indexed filter, as EC2 does in a large account.
+    pub many_interfaces: bool,
     /// Throttle every nth EC2 or Auto Scaling request of each instance.
     pub throttle_every: Option<u64>,
     /// Maximum number of items in a `Describe` response.

@@ -10,6 +10,7 @@ use control_plane_aws::Group;
 pub(super) fn launch(controller: &Controller) -> Plan {
     let Controller { group, interface, .. } = controller;
     if !interface.available {
+        health::ec2(controller)?;
         let instance = interface.instance.as_deref().unwrap_or("the old instance");
         let message = format!("waiting for {instance} to terminate and release {}", interface.id);
         return Err(Problem::new(Code::InterfaceInUse, message, health::activities(&group.name)));

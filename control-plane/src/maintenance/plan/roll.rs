@@ -59,6 +59,10 @@ pub(in crate::maintenance) fn next(world: &World, record: &Record, applied: &[Ac
     if let (Err(problem), false) = (allowed, is_terminated) {
         return Ok(Step::Refuse(problem));
     }
+    if !is_terminated {
+        // During a zone outage, a replacement may not launch, or the cluster may lose another controller.
+        world.controllers.iter().try_for_each(health::ec2)?;
+    }
     let Some(current) = current else {
         gate(world, controller)?;
         return select(false);

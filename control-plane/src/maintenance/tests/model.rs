@@ -39,6 +39,7 @@ impl Model {
             },
             interface: Interface { available: true, ..Interface::default() },
             launch: None,
+            lookup_failure: None,
             launch_failure: None,
             api: Err(String::new()),
             etcd: Err(String::new()),

@@ -45,6 +45,7 @@ fn discovery(config: &Draft, partition: &str, groups: &[String]) -> Vec<Value> {
     let has_hooks = config.health.hooks != Hooks::None;
     let actions = [
         ("ec2:DescribeInstances", true),
+        ("ec2:DescribeTags", matches!(method, Discovery::Tags(_))),
         ("autoscaling:DescribeAutoScalingGroups", !matches!(method, Discovery::Tags(_))),
         ("autoscaling:DescribeAutoScalingInstances", has_hooks || *method == Discovery::OwnGroup),
         ("autoscaling:DescribeLifecycleHooks", has_hooks),

@@ -26,8 +26,22 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
     let Ok(identity) = identity else { return vec![] };
     let Ok(client) = session.client().await else { return vec![] };
     let own = std::slice::from_ref(&identity.instance_id);
-    let mut can_discover = permission(checks, "ec2:DescribeInstances", client.instances(own).await).is_some();
-    if !matches!(method, Discovery::Tags(_)) {
+    let mut can_discover = true;
+    // If this instance's zone is impaired, only discovery can tell whether the others can be described.
+    let described = client.lookup(own).await;
+    let is_undecided = described.as_ref().is_err_and(Error::may_be_zonal);
+    if !is_undecided {
+        can_discover = permission(checks, "ec2:DescribeInstances", described.clone()).is_some();
+    }
+    if let Discovery::Tags(tags) = method {
+        match client.tagged_ids(tags).await {
+            Ok(_) => checks.ok("ec2:DescribeTags", "allowed"),
+            Err(error) => {
+                let detail = format!("{error}, so new instances cannot be discovered during a zone outage");
+                checks.warn("ec2:DescribeTags", detail, &fix(&error));
+            }
+        }
+    } else {
         can_discover &= permission(checks, "autoscaling:DescribeAutoScalingGroups", client.groups(own).await).is_some();
     }
     let has_hooks = config.health.hooks != Hooks::None;
@@ -37,7 +51,11 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
             Box::pin(hooks(checks, client, &member, &config.health.hooks)).await;
         }
     }
-    if can_discover { Box::pin(discovery(checks, &session, method, config)).await } else { vec![] }
+    let addresses = if can_discover { Box::pin(discovery(checks, &session, method, config)).await } else { vec![] };
+    if is_undecided {
+        permission(checks, "ec2:DescribeInstances", if addresses.is_empty() { described.map(drop) } else { Ok(()) });
+    }
+    addresses
 }
 
 fn permission<T>(checks: &mut Checks, action: &str, result: Result<T, Error>) -> Option<T> {
@@ -70,6 +88,10 @@ async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, c
             found.problems.join("; "),
             "check --peer-discovery, and the account of the credentials",
         );
+    } else if let Some(error) = found.unresolved.values().next() {
+        let ids: Vec<&str> = found.unresolved.keys().map(String::as_str).collect();
+        let detail = format!("{detail}; EC2 cannot describe {}: {error}", ids.join(", "));
+        checks.warn("discovery", detail, "check the AWS Health Dashboard for an outage of their zone");
     } else if count < size {
         checks.warn("discovery", detail, "raise the desired capacity, or check --peer-discovery");
     } else {

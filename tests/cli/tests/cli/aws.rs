@@ -17,7 +17,7 @@ fn the_policy_grants_only_what_the_configuration_uses() {
     );
     assert_eq!(least[0]["Resource"], json!(["arn:aws:s3:::backups/prod/*"]));
     assert_eq!(least[1]["Action"], json!(["s3:ListBucket", "s3:GetLifecycleConfiguration"]));
-    assert_eq!((&least[2]["Action"], &least[3]), (&json!(["ec2:DescribeInstances"]), &Value::Null));
+    assert_eq!((&least[2]["Action"], &least[3]), (&json!(["ec2:DescribeInstances", "ec2:DescribeTags"]), &Value::Null));
     assert!(e2d(&["generate", "iam-policy"]).failed(78, "AwsNotConfigured"));
 }
 

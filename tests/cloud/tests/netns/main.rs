@@ -10,6 +10,7 @@ mod refresh;
 mod smoke;
 mod split_brain;
 mod termination;
+mod zone_outage;
 
 use anyhow::Result;
 use e2d_tests_cloud::{Cluster, GROUP, HookResult, Host, Image, Instance, InstanceState, TERMINATION_HOOK};

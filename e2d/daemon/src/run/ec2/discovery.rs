@@ -31,10 +31,20 @@ pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
     let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| memory::decode(&bytes).ok()).unwrap_or_default();
     context.discovered.send_replace(cache.addresses);
     let (started, mut complete_at) = (Instant::now(), Instant::now());
+    let mut unresolved = Vec::new();
     loop {
         let problems = match Box::pin(session.discover(&method)).await {
             Ok(found) => {
-                let addresses: BTreeSet<_> = found.addresses(context.config.network.gossip()).collect();
+                let mut addresses: BTreeSet<_> = found.addresses(context.config.network.gossip()).collect();
+                let is_new = !found.unresolved.keys().eq(&unresolved);
+                unresolved = found.unresolved.keys().cloned().collect();
+                if let Some(error) = found.unresolved.values().next() {
+                    // The instances of an impaired zone may still be running.
+                    addresses.extend(context.discovered.borrow().iter());
+                    if is_new {
+                        tracing::info!(instances = ?unresolved, %error, "EC2 cannot describe some instances");
+                    }
+                }
                 if !addresses.is_empty() && addresses != *context.discovered.borrow() {
                     tracing::info!(?addresses, "discovered peers");
                     context.discovered.send_replace(addresses.clone());

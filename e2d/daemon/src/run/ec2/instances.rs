@@ -2,9 +2,9 @@
 
 use super::{Shared, backoff};
 use crate::run::event::Event;
-use e2d_core::cloud::Listing;
-use e2d_ec2::{Error, Instance};
-use std::collections::BTreeSet;
+use e2d_core::cloud::{InstanceState, Listing};
+use e2d_ec2::{Error, Lookup};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -35,14 +35,12 @@ pub(super) async fn run(shared: Arc<Shared>, mut suspects: watch::Receiver<BTree
         let asked = suspects.borrow_and_update().clone();
         if !asked.is_empty() || !knows_launch {
             let found = Box::pin(describe(&shared, own, &asked)).await;
-            if let Some(launch) =
-                found.iter().flatten().find(|found| found.id == *own).and_then(|own| own.launch.clone())
-            {
+            let listed = found.as_ref().ok().and_then(|lookup| lookup.found.iter().find(|found| found.id == *own));
+            if let Some(launch) = listed.and_then(|own| own.launch.clone()) {
                 knows_launch = true;
                 shared.report(Event::Launch(launch)).await;
             }
-            let states = found.map(|found| found.into_iter().map(|found| (found.id, found.state)).collect());
-            let listing = states.map(|states| Listing { asked, states }).map_err(|error| error.to_string());
+            let listing = found.and_then(|lookup| listing(own, asked, lookup)).map_err(|error| error.to_string());
             shared.report(Event::Instances(listing)).await;
         }
         match tokio::time::timeout(backoff(changed_at, MAX_INTERVAL), suspects.changed()).await {
@@ -53,7 +51,26 @@ pub(super) async fn run(shared: Arc<Shared>, mut suspects: watch::Receiver<BTree
     }
 }
 
-async fn describe(shared: &Shared, own: &str, others: &BTreeSet<String>) -> Result<Vec<Instance>, Error> {
+async fn describe(shared: &Shared, own: &str, others: &BTreeSet<String>) -> Result<Lookup, Error> {
     let ids: Vec<String> = others.iter().cloned().chain([own.to_owned()]).collect();
-    shared.session.client().await?.instances(&ids).await
+    shared.session.client().await?.lookup(&ids).await
+}
+
+/// Converts a lookup so that an unresolved instance is never taken for an absent one, which could count as terminated.
+fn listing(own: &str, asked: BTreeSet<String>, lookup: Lookup) -> Result<Listing, Error> {
+    let Lookup { found, unresolved } = lookup;
+    if asked.iter().all(|id| unresolved.contains_key(id))
+        && let Some(error) = asked.first().and_then(|id| unresolved.get(id))
+    {
+        return Err(error.clone());
+    }
+    let mut states: BTreeMap<_, _> = found.into_iter().map(|found| (found.id, found.state)).collect();
+    for (id, error) in unresolved {
+        // The core requires its own instance in order to trust an absence, and a partial lookup has none. So a node in
+        // the impaired zone can still use the states of the other zones.
+        let unknown = || InstanceState::Other(format!("in an unknown state ({error})"));
+        let state = if id == own { InstanceState::Running } else { unknown() };
+        states.insert(id, state);
+    }
+    Ok(Listing { asked, states })
 }

@@ -105,6 +105,23 @@ fn kill(account: &Account, arguments: &[&str], points: &[Point<'_>]) -> Result<(
     Ok(())
 }
 
+/// Only the EC2 API fails for the zone, so all three controllers stay healthy.
+pub(super) fn status_during_a_zone_outage(account: &Account) -> Result<()> {
+    wait_until_healthy(account)?;
+    let zone = account.controllers()?.remove(0).zone;
+    account.cloud.configure(|conditions| conditions.impaired_zone = Some(zone));
+    let status = crate::maintenance::status(account);
+    account.cloud.configure(|conditions| conditions.impaired_zone = None);
+    let status = status?;
+    let is_healthy = |one: &&Value| one["node_ready"] == true && (one["etcd"] == "leader" || one["etcd"] == "follower");
+    assert_eq!(status["controllers"].as_array().unwrap().iter().filter(is_healthy).count(), 3, "{status:#}");
+    assert!(
+        status["problems"].as_array().unwrap().iter().map(|one| &one["reason"]).eq(["AwsUnreachable"]),
+        "{status:#}"
+    );
+    Ok(())
+}
+
 fn deploy(account: &Account, instance_type: &str) -> Result<()> {
     account.edit_file(|file| file["clusters"][0]["instance_type"] = instance_type.into())?;
     account.succeed(&["up", "--yes", "--skip-addons"]).map(drop)

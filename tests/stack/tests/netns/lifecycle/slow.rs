@@ -66,6 +66,7 @@ fn no_acknowledged_write_is_lost_from_up_to_down() -> Result<()> {
         std::thread::sleep(BASELINE);
         Ok(())
     })?;
+    steps.run("zone outage", operations::status_during_a_zone_outage)?;
     steps.run_under_load("roll", operations::roll)?;
     steps.run("termination order", first_boot::api_servers_stopped_before_etcd)?;
     steps.run_under_load("routes: partition", routes::partition)?;

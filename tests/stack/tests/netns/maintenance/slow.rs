@@ -108,6 +108,26 @@ fn an_unreachable_cluster_is_diagnosed_and_left_running() -> Result<()> {
 }
 
 #[test]
+fn status_and_doctor_work_during_a_zone_outage_in_a_large_account() -> Result<()> {
+    let account = unreachable_cluster("zone-outage")?;
+    account.cloud.configure(|conditions| (conditions.many_interfaces, conditions.page_size) = (true, Some(1)));
+    let (before, failed_before) = (status(&account)?, failed_checks(&account)?);
+    assert!(!failed_before.contains_key("instances"), "{failed_before:?}");
+
+    let affected = account.controllers()?.remove(1);
+    account.cloud.configure(|conditions| conditions.impaired_zone = Some(affected.zone.clone()));
+    let during = status(&account)?;
+    assert_eq!(during["controllers"], before["controllers"]);
+    let mut problems = during["problems"].as_array().unwrap().clone();
+    problems.retain(|problem| problem["reason"] == "AwsUnreachable");
+    assert!(problems.len() == 1 && problems[0].to_string().contains(&affected.id), "{during:#}");
+    let mut failed = failed_checks(&account)?;
+    assert!(failed.remove("instances").is_some_and(|message| message.contains(&affected.id)), "{failed:?}");
+    assert!(failed.keys().eq(failed_before.keys()), "{failed:?}");
+    account.finish()
+}
+
+#[test]
 fn a_single_controller_keeps_its_writes_through_roll_down_and_up() -> Result<()> {
     let account = Account::start("single-roll", Machines::Real)?;
     account.edit_file(|file| file["clusters"][0]["controller_count"] = 1.into())?;
