@@ -19,7 +19,7 @@ use std::error::Error as _;
 const READ: &str = "s3:GetLifecycleConfiguration";
 const WRITE: &str = "s3:PutLifecycleConfiguration";
 /// Key prefixes, within the store, of the objects that a restore needs.
-const NEEDED: [&str; 5] = [lineage::KEY, archive::FOLDER, segment::FOLDER, "keys/", "secrets/"];
+const NEEDED: [&str; 6] = [lineage::KEY, archive::FOLDER, segment::FOLDER, "auth/", "keys/", "secrets/"];
 
 /// Reports the dangerous rules that remain after any update that `mode` allows.
 pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
@@ -200,6 +200,14 @@ mod tests {
             assert_eq!(danger(&expiring("x", below), "prod/").is_some(), is_danger, "{below:?}");
         }
         assert!(merge::with_cleanup_rules(Vec::new(), "prod/").iter().all(|rule| danger(rule, "prod/").is_none()));
+    }
+
+    /// Without the record in `auth/`, a snapshot from before authentication was enabled would be restored.
+    #[test]
+    fn a_rule_for_any_single_kind_of_object_is_dangerous() {
+        for scope in ["lineage", "archives/", "segments/", "auth/", "keys/", "secrets/"] {
+            assert!(danger(&expiring("x", &format!("prod/{scope}")), "prod/").is_some(), "{scope}");
+        }
     }
 
     /// S14: the rules of others stay, in their order; the one of the program before, for this folder alone, goes.
