@@ -38,7 +38,7 @@ impl Target {
 
     /// Returns the cluster's secret store, which encrypts new secrets with the cluster's key.
     pub(crate) fn secret_store(&self) -> Parameters {
-        Parameters::of(self.aws.config(), &self.names.secrets_path()).with_key(self.names.key_alias())
+        self.aws.secret_store(&self.names.secrets_path()).with_key(self.names.key_alias())
     }
 
     /// Reads the cluster's CAs and shared keys from Parameter Store.

@@ -2,6 +2,7 @@
 
 use crate::error::{Action as _, AwsError};
 use crate::http;
+use crate::written::Written;
 use aws_config::retry::RetryConfig;
 use aws_config::timeout::TimeoutConfig;
 use aws_config::{BehaviorVersion, Region, SdkConfig};
@@ -16,6 +17,7 @@ const MAX_ATTEMPTS: u32 = 6;
 #[derive(Clone, Debug)]
 pub struct Aws {
     config: SdkConfig,
+    pub(crate) written: Written,
 }
 
 /// The IAM identity behind the credentials.
@@ -41,7 +43,7 @@ impl Aws {
         if let Some(region) = region {
             loader = loader.region(Region::new(region.to_owned()));
         }
-        Self { config: Box::pin(loader.load()).await }
+        Self { config: Box::pin(loader.load()).await, written: Written::default() }
     }
 
     /// Returns the region that requests go to.

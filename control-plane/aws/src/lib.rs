@@ -21,6 +21,7 @@ mod parameters;
 mod routes;
 mod settings;
 mod stacks;
+mod written;
 
 pub use attachments::{Interface, Launch, Partial};
 pub use change_sets::{ChangeAction, ChangeSet, ResourceChange, TemplateSource};

@@ -5,6 +5,7 @@
 
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, ErrorKind, optional};
+use crate::written::Written;
 use aws_config::SdkConfig;
 use aws_sdk_ssm::Client;
 use aws_sdk_ssm::types::{ParameterStringFilter, ParameterTier, ParameterType};
@@ -27,6 +28,15 @@ pub struct Parameters {
     client: Client,
     path: String,
     key: Option<String>,
+    written: Written,
+}
+
+impl Aws {
+    /// Returns the secret store under a path. Its reads reflect all earlier writes through this client.
+    #[must_use]
+    pub fn secret_store(&self, path: &str) -> Parameters {
+        Parameters { written: self.written.clone(), ..Parameters::of(self.config(), path) }
+    }
 }
 
 impl Parameters {
@@ -38,7 +48,12 @@ impl Parameters {
     /// Uses the given region and credentials.
     #[must_use]
     pub fn of(config: &SdkConfig, path: &str) -> Self {
-        Self { client: Client::new(config), path: path.trim_end_matches('/').into(), key: None }
+        Self {
+            client: Client::new(config),
+            path: path.trim_end_matches('/').into(),
+            key: None,
+            written: Written::default(),
+        }
     }
 
     /// Encrypts private values with this KMS key, instead of the one that the store already uses.
@@ -100,9 +115,14 @@ impl Parameters {
     }
 
     async fn get(&self, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, AwsError> {
-        let request = self.client.get_parameter().name(self.name(name)).with_decryption(true);
-        let result = retry(|| async { request.clone().send().await.action("ssm:GetParameter") }).await;
-        let value = optional(result, "ParameterNotFound")?.and_then(|found| found.parameter?.value);
+        const ACTION: &str = "ssm:GetParameter";
+        let name = self.name(name);
+        let request = self.client.get_parameter().name(&name).with_decryption(true);
+        let get = || async {
+            let result = retry(|| async { request.clone().send().await.action(ACTION) }).await;
+            Ok(optional(result, "ParameterNotFound")?.into_iter().filter_map(|found| found.parameter).collect())
+        };
+        let value = self.written.read(ACTION, |other| other == name, get).await?.pop().and_then(|found| found.value);
         Ok(value.map(|value| Zeroizing::new(value.into_bytes())))
     }
 
@@ -119,16 +139,22 @@ impl Parameters {
             request.r#type(ParameterType::String)
         };
         let result = retry(|| async { request.clone().send().await.action(ACTION) }).await;
-        Ok(optional(result, "ParameterAlreadyExists")?.is_some())
+        let written = optional(result, "ParameterAlreadyExists")?;
+        // The loser of a race reads the winner's value next.
+        self.written.record(&self.name(name), written.as_ref().map_or(1, |written| written.version));
+        Ok(written.is_some())
     }
 }
 
-/// Retries throttling for longer than the SDK does, and `TooManyUpdates`, which the SDK does not retry.
+/// Retries throttling for longer than the SDK does, and two errors that the SDK does not retry: `TooManyUpdates`, and
+/// `InvalidKeyId`, which a KMS key or alias can cause just after its creation.
 async fn retry<T, F: Future<Output = Result<T, AwsError>>>(send: impl Fn() -> F) -> Result<T, AwsError> {
     let mut delays = BACKOFF_MILLIS.into_iter().map(Duration::from_millis);
     loop {
         match (Box::pin(send()).await, delays.next()) {
-            (Err(error), Some(delay)) if error.kind == ErrorKind::Throttled => tokio::time::sleep(delay).await,
+            (Err(error), Some(delay)) if error.kind == ErrorKind::Throttled || error.is("InvalidKeyId") => {
+                tokio::time::sleep(delay).await
+            }
             (result, _) => return result,
         }
     }

@@ -6,9 +6,11 @@ use crate::poll::Poll;
 use anyhow::Result;
 use control_plane_aws::{AwsError, ChangeSet, ResourceChange, TemplateSource};
 use jiff::Timestamp;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_mins(10);
+/// How long a new change set may be missing. After that, the execution of another one has deleted it.
+const PROPAGATION: Duration = Duration::from_secs(30);
 
 /// A change set with a unique name, so that concurrent and interrupted runs do not collide.
 pub(super) struct Proposal<'a> {
@@ -40,8 +42,13 @@ impl<'a> Proposal<'a> {
         let Self { target, stack, name } = self;
         target.aws.create_change_set(stack, name, is_new, template).await?;
         let mut poll = Poll::new(Code::StackInProgress, TIMEOUT);
+        let created = Instant::now();
         loop {
-            match target.aws.change_set(stack, name).await? {
+            let state = match target.aws.change_set(stack, name).await {
+                Err(error) if error.is("ChangeSetNotFound") && created.elapsed() < PROPAGATION => ChangeSet::Pending,
+                state => state?,
+            };
+            match state {
                 ChangeSet::Pending => poll.wait(&format!("waiting for the change set of stack {stack}")).await?,
                 ChangeSet::Ready(changes) => return Ok(Some(changes)),
                 ChangeSet::Unchanged => return Ok(None),

@@ -5,7 +5,7 @@ use crate::cloudformation::CloudFormation;
 use crate::iam::{self, Access};
 use crate::query::{ApiError, Query};
 use crate::state::{OperatorFaults, Scope};
-use crate::{Call, Element, Hold, Instance, access, imds, lock, s3};
+use crate::{Call, Element, Hold, Instance, access, imds, lag, lock, s3};
 use anyhow::{Context as _, Result, bail};
 use camino::Utf8PathBuf;
 use e2d_testkit::S3Server;
@@ -104,6 +104,7 @@ impl Gateway {
         } else {
             admit_operator(&lock(&self.api.state).conditions.operator, service, &call)?;
         }
+        lag::admit(&mut lock(&self.api.state), &query, &access)?;
         let response = self.dispatch(&scope, &query, &access, head, body).await;
         if caller.is_none() {
             self.hold(&call).await;
@@ -120,7 +121,7 @@ impl Gateway {
         body: Bytes,
     ) -> Result<Response<Bytes>> {
         let bucket = head.uri.path().split('/').nth(1).unwrap_or_default();
-        let xml = match query.service.as_str() {
+        let mut xml = match query.service.as_str() {
             "ec2" | "autoscaling" => tokio::task::block_in_place(|| self.api.call(scope, query))?,
             "cloudformation" => tokio::task::block_in_place(|| lock(&self.stacks).call(&self.api, query))?,
             // versitygw verifies signatures, but has no lifecycle rules.
@@ -145,6 +146,7 @@ impl Gateway {
             }
             _ => return forward(self.moto, head, body).await,
         };
+        lag::amend(&mut lock(&self.api.state), query, &mut xml);
         Ok(Response::builder().header("content-type", "text/xml").body(xml.to_string().into())?)
     }
 

@@ -18,6 +18,7 @@ mod host;
 mod iam;
 mod imds;
 mod instance;
+mod lag;
 mod launch;
 mod moto;
 mod query;

@@ -37,6 +37,8 @@ pub struct Conditions {
     pub impaired_zone: Option<String>,
     /// Reject `DescribeNetworkInterfaces` without pagination or an indexed filter, as EC2 does in a large account.
     pub many_interfaces: bool,
+    /// Number of reads, by any caller, that miss a new parameter, key, bucket, change set, group or capacity.
+    pub stale_reads: u32,
     /// Throttle every nth EC2 or Auto Scaling request of each instance.
     pub throttle_every: Option<u64>,
     /// Maximum number of items in a `Describe` response.
@@ -101,6 +103,8 @@ pub(crate) struct State {
     pub(crate) requests: Requests,
     /// Throttleable requests by instance id.
     pub(crate) calls: BTreeMap<String, u64>,
+    /// Reads since the last write, by subject, while `stale_reads` is set.
+    pub(crate) reads: BTreeMap<String, u32>,
     pub(crate) log: Vec<Call>,
     /// Resources that CloudFormation has created and not deleted.
     pub(crate) resources: Vec<Resource>,

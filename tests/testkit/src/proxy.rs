@@ -134,6 +134,13 @@ impl Proxy {
         Ok(Self { address, judge, over: Some(over), thread: Some(thread) })
     }
 
+    /// Starts one on loopback without a server behind it. It answers 404 until it gets a judge.
+    pub fn mock() -> Result<Self> {
+        let mock = Self::start((Ipv4Addr::LOCALHOST, 0).into(), None)?;
+        mock.judge(|_| Fate::Refused(404));
+        Ok(mock)
+    }
+
     /// From now on this is asked about each request, in place of what was asked before.
     pub fn judge(&self, judge: impl Fn(&Request<Incoming>) -> Fate + Send + Sync + 'static) {
         *self.judge.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(judge);

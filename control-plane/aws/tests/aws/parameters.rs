@@ -7,11 +7,10 @@ use control_plane_aws::Parameters;
 use e2d_pki::KeyType;
 use e2d_pki::cluster::secrets::{Owner, complete, names};
 use e2d_pki::vault::{Folder, Vault};
-use e2d_testkit::{LogGate, S3Server, Scratch};
+use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
 use jiff::Timestamp;
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::net::TcpListener;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// What every vault keeps: the first value of a name stays, whoever else writes at the same time, until it is replaced; and a set of secrets that several machines make
 /// at once is one set.
@@ -81,36 +80,59 @@ async fn kms_key_is_applied_and_kept(config: &SdkConfig, key: &str) -> Result<()
     Ok(())
 }
 
-/// A store whose endpoint returns these errors, and then one success.
-async fn failing_store(errors: &'static [&str]) -> Result<Parameters> {
-    let listener = TcpListener::bind("127.0.0.1:0")?;
-    let endpoint = format!("http://{}", listener.local_addr()?);
-    std::thread::spawn(move || -> Result<()> {
-        let errors = errors.iter().map(|code| (400, format!(r#"{{"__type": "{code}"}}"#)));
-        for (status, body) in errors.chain([(200, r#"{"Parameter": {"Value": "found"}}"#.into())]) {
-            let (mut stream, _) = listener.accept()?;
-            BufReader::new(&stream).skip_until(b'}')?;
-            write!(stream, "HTTP/1.1 {status} \r\nconnection: close\r\ncontent-length: {}\r\n\r\n{body}", body.len())?;
-        }
-        Ok(())
-    });
-    Ok(Parameters::of(&config(&endpoint).await, "/prod"))
+const FOUND: Fate = Fate::Answered(200, &[], r#"{"Parameter": {"Name": "/prod/a", "Value": "found", "Version": 2}}"#);
+const NOT_FOUND: Fate = Fate::Answered(400, &[], r#"{"__type": "ParameterNotFound"}"#);
+const DENIED: Fate = Fate::Answered(400, &[], r#"{"__type": "AccessDeniedException"}"#);
+const WRITTEN: Fate = Fate::Answered(200, &[], r#"{"Version": 2}"#);
+
+/// A store whose endpoint returns these responses in order, and then fails.
+async fn scripted(responses: &'static [Fate]) -> Result<(Proxy, Parameters)> {
+    let (server, requests) = (Proxy::mock()?, AtomicUsize::new(0));
+    server
+        .judge(move |_| responses.get(requests.fetch_add(1, Ordering::Relaxed)).cloned().unwrap_or(Fate::Refused(400)));
+    let store = Parameters::of(&config(&server.endpoint()).await, "/prod");
+    Ok((server, store))
 }
 
 #[tokio::test]
-async fn throttling_and_concurrent_updates_are_retried() -> Result<()> {
-    let store = failing_store(&["TooManyUpdates", "ThrottlingException", "TooManyUpdates"]).await?;
+async fn throttling_concurrent_updates_and_a_new_key_are_retried() -> Result<()> {
+    const RESPONSES: &[Fate] = &[
+        Fate::Answered(400, &[], r#"{"__type": "TooManyUpdates"}"#),
+        Fate::Answered(400, &[], r#"{"__type": "ThrottlingException"}"#),
+        Fate::Answered(400, &[], r#"{"__type": "InvalidKeyId"}"#),
+        WRITTEN,
+    ];
+    let (_server, store) = scripted(RESPONSES).await?;
     ensure!(store.create("pki/ca.crt", b"value", false).await?);
     Ok(())
 }
 
 #[tokio::test]
 async fn only_a_managed_store_requires_the_key_lookup() -> Result<()> {
-    let managed = failing_store(&["AccessDeniedException"]).await?;
+    let (_server, managed) = scripted(&[DENIED, FOUND]).await?;
     let error = managed.replace("pki/ca.key", b"value", true).await.unwrap_err();
     ensure!(error.source.to_string().contains("ssm:DescribeParameters was denied"), "{error:?}");
-    let unmanaged = failing_store(&["AccessDeniedException", "ParameterNotFound"]).await?;
+    let (_server, unmanaged) = scripted(&[DENIED, NOT_FOUND, WRITTEN]).await?;
     unmanaged.replace("pki/ca.key", b"value", true).await?;
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_read_waits_for_the_version_that_was_written() -> Result<()> {
+    const STALE: Fate = Fate::Answered(200, &[], r#"{"Parameter": {"Name": "/prod/a", "Value": "old", "Version": 1}}"#);
+    let (_server, store) = scripted(&[WRITTEN, NOT_FOUND, STALE, FOUND, NOT_FOUND]).await?;
+    store.replace("a", b"found", false).await?;
+    ensure!(store.read("a").await?.is_some_and(|value| *value == b"found"));
+    ensure!(store.read("never-written").await?.is_none());
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_loser_of_a_race_waits_for_the_winners_value() -> Result<()> {
+    const EXISTS: Fate = Fate::Answered(400, &[], r#"{"__type": "ParameterAlreadyExists"}"#);
+    let (_server, store) = scripted(&[EXISTS, NOT_FOUND, FOUND]).await?;
+    ensure!(!store.create("a", b"lost", false).await?);
+    ensure!(store.read("a").await?.is_some_and(|value| *value == b"found"));
     Ok(())
 }
 

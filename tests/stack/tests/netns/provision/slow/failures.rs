@@ -40,6 +40,18 @@ fn each_failure_names_its_cause_and_a_rerun_recovers() -> Result<()> {
     finish(account)
 }
 
+#[test]
+fn up_tolerates_stale_reads_of_everything_that_it_creates() -> Result<()> {
+    let account = Account::start("provision-stale-reads", Machines::Idle)?;
+    account.cloud.configure(|conditions| conditions.stale_reads = 2);
+    // With a stale capacity of 0, it would take the cluster for paused and not wait for the API.
+    assert_error(&account.run(&["up", "--yes", "--timeout", "20s"])?, 75, &["ApiUnreachable", "3 of 3"]);
+    assert_eq!(capacities(&account)?, ["1"; 3]);
+    account.cloud.configure(|conditions| conditions.stale_reads = 0);
+    assert_up_to_date(&account)?;
+    finish(account)
+}
+
 fn failed_creation(account: &Account) -> Result<()> {
     fail_resource(account, Some("BucketPolicy"));
     assert_error(&account.run(UP)?, 1, &["StackRolledBack", "BucketPolicy"]);

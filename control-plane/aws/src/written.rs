@@ -1,0 +1,70 @@
+//! Read-your-writes consistency for Parameter Store, whose reads can lag behind a successful write.
+
+use crate::error::{AwsError, ErrorKind};
+use aws_sdk_ssm::types::Parameter;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long after a write a read is repeated until it reflects that write.
+const PROPAGATION: Duration = Duration::from_mins(1);
+const FIRST_DELAY: Duration = Duration::from_millis(100);
+const MAX_DELAY: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy, Debug)]
+struct Write {
+    version: i64,
+    at: Instant,
+}
+
+/// The recent writes of a client and its clones, by full parameter name.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Written(Arc<Mutex<BTreeMap<String, Write>>>);
+
+impl Written {
+    /// Records that a parameter exists with at least this version.
+    pub(crate) fn record(&self, name: &str, version: i64) {
+        let mut writes = self.writes();
+        let version = writes.get(name).map_or(version, |earlier| earlier.version.max(version));
+        writes.insert(name.into(), Write { version, at: Instant::now() });
+    }
+
+    pub(crate) fn forget(&self, name: &str) {
+        self.writes().remove(name);
+    }
+
+    /// Repeats `read` until it returns every recently written parameter whose name is `in_scope`.
+    pub(crate) async fn read<F: Future<Output = Result<Vec<Parameter>, AwsError>>>(
+        &self,
+        action: &'static str,
+        in_scope: impl Fn(&str) -> bool,
+        read: impl Fn() -> F,
+    ) -> Result<Vec<Parameter>, AwsError> {
+        let mut expected = self.writes().clone();
+        expected.retain(|name, _| in_scope(name));
+        let mut delay = FIRST_DELAY;
+        loop {
+            let found = Box::pin(read()).await?;
+            let is_visible = |name: &str, write: &Write| {
+                found.iter().any(|one| one.name() == Some(name) && one.version >= write.version)
+            };
+            match expected.iter().find(|(name, write)| !is_visible(name, write)) {
+                None => return Ok(found),
+                Some((name, write)) if write.at.elapsed() >= PROPAGATION => {
+                    let message = format!("{name} was written {}s ago, but is not visible", PROPAGATION.as_secs());
+                    return Err(AwsError { kind: ErrorKind::Unreachable, ..AwsError::other(action, message) });
+                }
+                Some(_) => {}
+            }
+            tokio::time::sleep(delay).await;
+            delay = MAX_DELAY.min(delay * 2);
+        }
+    }
+
+    fn writes(&self) -> MutexGuard<'_, BTreeMap<String, Write>> {
+        let mut writes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        writes.retain(|_, write| write.at.elapsed() < PROPAGATION);
+        writes
+    }
+}
