@@ -3,7 +3,9 @@
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, optional};
 use crate::stacks::text;
-use aws_sdk_cloudformation::types::{self, Capability, ChangeSetType, Replacement, RequiresRecreation};
+use aws_sdk_cloudformation::types::{
+    self, Capability, ChangeSetType, EventFilter, HookFailureMode, Replacement, RequiresRecreation,
+};
 use std::collections::BTreeSet;
 
 /// Where CloudFormation gets a template.
@@ -109,6 +111,14 @@ impl Aws {
         }
     }
 
+    /// Lists the errors of a failed change set, one line each. Early validation reports them nowhere else.
+    pub async fn change_set_errors(&self, stack: &str, name: &str) -> Result<Vec<String>, AwsError> {
+        let request = self.cloudformation().describe_events().stack_name(stack).change_set_name(name);
+        let pages = request.filters(EventFilter::builder().failed_events(true).build()).into_paginator();
+        let events = pages.items().send().try_collect().await.action("cloudformation:DescribeEvents")?;
+        Ok(events.iter().filter_map(error_line).collect())
+    }
+
     /// Starts applying a change set. CloudFormation then deletes the stack's other change sets.
     pub async fn execute_change_set(&self, stack: &str, name: &str) -> Result<(), AwsError> {
         let request = self.cloudformation().execute_change_set().stack_name(stack).change_set_name(name);
@@ -126,6 +136,15 @@ impl Aws {
 fn failure(reason: String) -> ChangeSet {
     let is_empty = reason.contains("didn't contain changes") || reason.contains("No updates are to be performed");
     if is_empty { ChangeSet::Unchanged } else { ChangeSet::Failed(reason) }
+}
+
+fn error_line(event: &types::OperationEvent) -> Option<String> {
+    if event.validation_failure_mode().or(event.hook_failure_mode()) == Some(&HookFailureMode::Warn) {
+        return None;
+    }
+    let reason = event.validation_status_reason().or(event.hook_status_reason()).or(event.resource_status_reason())?;
+    let path = event.validation_path().map(|path| format!(" at {path}")).unwrap_or_default();
+    Some(format!("{} ({}){path}: {reason}", event.logical_resource_id()?, text(event.resource_type())))
 }
 
 fn resource_change(change: &types::ResourceChange) -> ResourceChange {

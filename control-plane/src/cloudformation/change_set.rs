@@ -53,12 +53,28 @@ impl<'a> Proposal<'a> {
                 ChangeSet::Ready(changes) => return Ok(Some(changes)),
                 ChangeSet::Unchanged => return Ok(None),
                 ChangeSet::Failed(reason) => {
-                    let error =
-                        Code::ChangeSetFailed.error(format!("the change set of stack {stack} failed: {reason}"));
+                    let causes = Box::pin(self.causes(&reason)).await;
+                    let message = format!("the change set of stack {stack} failed: {reason}{causes}");
+                    let error = Code::ChangeSetFailed.error(message);
                     return Err(error.hint("fix the cause and run the command again; no resource was changed").into());
                 }
             }
         }
+    }
+
+    /// Returns the lines that name the resources at fault. The events can lag behind the status that refers to them.
+    async fn causes(&self, reason: &str) -> String {
+        let is_expected = reason.contains("EarlyValidation") || reason.contains("DescribeEvents");
+        for delay in [0, 1, 2, 4] {
+            tokio::time::sleep(Duration::from_secs(delay)).await;
+            match self.target.aws.change_set_errors(self.stack, &self.name).await {
+                Ok(lines) if !lines.is_empty() => return format!("\n  {}", lines.join("\n  ")),
+                Ok(_) if is_expected => {}
+                Err(error) if is_expected => return format!("\n  cannot list the resources at fault: {error}"),
+                _ => break,
+            }
+        }
+        String::new()
     }
 
     pub(super) async fn execute(&self) -> Result<(), AwsError> {

@@ -9,10 +9,10 @@ mod provider;
 mod stack;
 mod template;
 
-use crate::Element;
 use crate::api::Api;
 use crate::query::{ApiError, Query};
 use crate::state::arn;
+use crate::{Element, lock};
 use anyhow::{Context as _, Result, bail, ensure};
 use change_set::ChangeSet;
 use stack::Stack;
@@ -53,6 +53,7 @@ impl CloudFormation {
         Ok(match query.get("Action") {
             "CreateChangeSet" => self.create_change_set(api, query)?,
             "DescribeChangeSet" => self.change_sets[self.change_set(query)?].describe(),
+            "DescribeEvents" => page("OperationEvents", self.change_sets[self.change_set(query)?].errors.clone()),
             "ExecuteChangeSet" => self.execute(query)?,
             "DeleteChangeSet" => {
                 if let Ok(index) = self.change_set(query) {
@@ -126,7 +127,10 @@ impl CloudFormation {
             (false, Some(status)) => bail!("Stack:{stack_name} is in {status} state and can not be updated."),
         }
         let id = arn("cloudformation", &format!("changeSet/{name}/{}", self.serial));
-        let set = ChangeSet::new(id, name, self.stack(stack_name)?, revision)?;
+        let mut set = ChangeSet::new(id, name, self.stack(stack_name)?, revision)?;
+        if let Some(logical_id) = &lock(&api.state).conditions.invalid_resource {
+            set.invalidate(logical_id);
+        }
         let result = Element::member(&[("Id", &set.id), ("StackId", &set.stack_id)]);
         self.change_sets.push(set);
         Ok(result)

@@ -61,6 +61,8 @@ pub struct Conditions {
     pub hook_timeout: Option<Duration>,
     /// Type or logical id of the resources that CloudFormation fails to create, update or delete, except in a rollback.
     pub failing_resource: Option<String>,
+    /// Logical id of a resource that fails early validation in every change set that changes it.
+    pub invalid_resource: Option<String>,
     /// Faults of the operator's requests.
     pub operator: OperatorFaults,
 }

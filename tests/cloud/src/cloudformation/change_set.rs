@@ -12,6 +12,9 @@ use serde_json::Value;
 const NO_CHANGES: &str =
     "The submitted information didn't contain changes. Submit different information to create a change set.";
 
+const INVALID: &str = "The following hook(s)/validation failed: [AWS::EarlyValidation::ResourceExistenceCheck]. To \
+    troubleshoot Early Validation errors, use the DescribeEvents API for detailed failure information.";
+
 pub(super) struct ChangeSet {
     pub(super) id: String,
     pub(super) name: String,
@@ -19,6 +22,8 @@ pub(super) struct ChangeSet {
     /// `None` if nothing would change.
     pub(super) revision: Option<Revision>,
     changes: Vec<Change>,
+    /// The events of a failed early validation.
+    pub(super) errors: Vec<Element>,
 }
 
 impl ChangeSet {
@@ -27,13 +32,36 @@ impl ChangeSet {
         let differs = !changes.is_empty()
             || revision.tags != stack.revision.tags
             || revision.template["Outputs"] != stack.revision.template["Outputs"];
-        Ok(Self { id, name: name.into(), stack_id: stack.id.clone(), revision: differs.then_some(revision), changes })
+        Ok(Self {
+            id,
+            name: name.into(),
+            stack_id: stack.id.clone(),
+            revision: differs.then_some(revision),
+            changes,
+            errors: Vec::new(),
+        })
+    }
+
+    /// Fails the change set if it changes this resource.
+    pub(super) fn invalidate(&mut self, logical_id: &str) {
+        let Some(change) = self.changes.iter().find(|change| change.logical_id == logical_id) else { return };
+        self.errors.push(Element::member(&[
+            ("EventType", "VALIDATION_ERROR"),
+            ("LogicalResourceId", logical_id),
+            ("ResourceType", &change.kind),
+            ("ValidationFailureMode", "FAIL"),
+            ("ValidationStatus", "FAILED"),
+            ("ValidationStatusReason", "A resource with this name already exists."),
+            ("ValidationPath", &format!("/Resources/{logical_id}")),
+        ]));
+        self.revision = None;
     }
 
     pub(super) fn describe(&self) -> Element {
         let (status, execution, reason) = match self.revision {
             Some(_) => ("CREATE_COMPLETE", "AVAILABLE", ""),
-            None => ("FAILED", "UNAVAILABLE", NO_CHANGES),
+            None if self.errors.is_empty() => ("FAILED", "UNAVAILABLE", NO_CHANGES),
+            None => ("FAILED", "UNAVAILABLE", INVALID),
         };
         let mut description = Element::member(&[
             ("ChangeSetId", &self.id),

@@ -52,6 +52,18 @@ fn up_tolerates_stale_reads_of_everything_that_it_creates() -> Result<()> {
     finish(account)
 }
 
+#[test]
+fn a_failed_early_validation_names_the_resource() -> Result<()> {
+    let account = Account::start("provision-validation", Machines::Idle)?;
+    account.cloud.configure(|conditions| conditions.invalid_resource = Some("Bucket".into()));
+    let cause = "Bucket (AWS::S3::Bucket) at /Resources/Bucket: A resource with this name already exists.";
+    assert_error(&account.run(UP)?, 1, &["ChangeSetFailed", cause]);
+    let action = "cloudformation:DescribeEvents";
+    account.cloud.configure(|conditions| conditions.operator.denied_action = Some(action.into()));
+    assert_error(&account.run(UP)?, 1, &["ChangeSetFailed", "EarlyValidation", &format!("{action} was denied")]);
+    finish(account)
+}
+
 fn failed_creation(account: &Account) -> Result<()> {
     fail_resource(account, Some("BucketPolicy"));
     assert_error(&account.run(UP)?, 1, &["StackRolledBack", "BucketPolicy"]);
