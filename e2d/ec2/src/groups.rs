@@ -95,10 +95,11 @@ fn was_active<E>(action: &'static str, error: Option<&E>) -> Result<bool, Error>
 where
     E: ProvideErrorMetadata + std::error::Error + 'static,
 {
+    // This case has no code of its own. Other validation errors, such as an unknown group, are failures.
+    let is_inactive = |message: &str| message.to_lowercase().contains("no active lifecycle action");
     match error {
         None => Ok(true),
-        // "No active Lifecycle Action found" has no code of its own.
-        Some(error) if error.code() == Some("ValidationError") => Ok(false),
+        Some(error) if error.code() == Some("ValidationError") && error.message().is_some_and(is_inactive) => Ok(false),
         Some(error) => Err(Error::of(action, error)),
     }
 }

@@ -99,6 +99,9 @@ pub(crate) fn describe_instances(state: &State, scope: &Scope, query: &Query) ->
 
 /// Handles `CompleteLifecycleAction` and `RecordLifecycleActionHeartbeat`.
 pub(crate) fn update_action(state: &mut State, query: &Query) -> Result<Element> {
+    if let Some(message) = state.conditions.hook_rejection {
+        bail!(ApiError::validation(message));
+    }
     let id = query.get("InstanceId");
     let missing = || ApiError::validation(&format!("No active Lifecycle Action found with instance ID {id}"));
     let instance = state.instance(id).ok().filter(|instance| instance.group == query.get(GROUP_NAME));

@@ -48,6 +48,12 @@ pub enum Lifecycle {
     TerminatingWait,
     /// Past the termination hooks.
     TerminatingProceed,
+    /// Waiting for termination hooks before a root volume replacement.
+    ReplacingRootVolumeWait,
+    /// Past those hooks.
+    ReplacingRootVolumeProceed,
+    /// Rebooted, but the launch hooks have not started.
+    RootVolumeReplaced,
 }
 
 impl Lifecycle {
@@ -59,6 +65,9 @@ impl Lifecycle {
             Self::InService => "InService",
             Self::TerminatingWait => "Terminating:Wait",
             Self::TerminatingProceed => "Terminating:Proceed",
+            Self::ReplacingRootVolumeWait => "ReplacingRootVolume:Wait",
+            Self::ReplacingRootVolumeProceed => "ReplacingRootVolume:Proceed",
+            Self::RootVolumeReplaced => "RootVolumeReplaced",
         }
     }
 
@@ -166,6 +175,8 @@ impl Instance {
             } else if self.lifecycle == Lifecycle::TerminatingWait {
                 self.lifecycle = Lifecycle::TerminatingProceed;
                 self.shut_down();
+            } else if self.lifecycle == Lifecycle::ReplacingRootVolumeWait {
+                self.lifecycle = Lifecycle::ReplacingRootVolumeProceed;
             }
         }
     }

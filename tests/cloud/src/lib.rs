@@ -24,6 +24,7 @@ mod moto;
 mod query;
 mod refresh;
 mod resource;
+mod root_volume;
 mod s3;
 mod state;
 mod writer;

@@ -47,6 +47,8 @@ pub struct Conditions {
     pub policy: Option<Value>,
     /// IAM action that is denied regardless of the policy.
     pub denied_action: Option<String>,
+    /// Message of a `ValidationError` with which every completion and heartbeat of a lifecycle action fails.
+    pub hook_rejection: Option<&'static str>,
     /// Cut the power instead of sending SIGTERM.
     pub skip_os_shutdown: bool,
     /// Leave new instances out of `Describe` responses.

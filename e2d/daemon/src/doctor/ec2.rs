@@ -101,8 +101,12 @@ async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, c
 }
 
 async fn hooks(checks: &mut Checks, client: &Client, member: &Membership, selected: &Hooks) {
-    permission(checks, "autoscaling:CompleteLifecycleAction", client.complete(member, NO_HOOK).await);
-    permission(checks, "autoscaling:RecordLifecycleActionHeartbeat", client.heartbeat(member, NO_HOOK).await);
+    let probe = |result: Result<bool, Error>| match result {
+        Err(error) if error.has_code("ValidationError") => Ok(false),
+        other => other,
+    };
+    permission(checks, "autoscaling:CompleteLifecycleAction", probe(client.complete(member, NO_HOOK).await));
+    permission(checks, "autoscaling:RecordLifecycleActionHeartbeat", probe(client.heartbeat(member, NO_HOOK).await));
     let Some(hooks) = permission(checks, "autoscaling:DescribeLifecycleHooks", client.hooks(&member.group).await)
     else {
         return;

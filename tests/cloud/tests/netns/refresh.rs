@@ -1,8 +1,8 @@
 //! Instance refresh. An unchanged epoch shows that the cluster never had to recover from quorum loss.
 
-use crate::wait_terminated_by_hook;
-use anyhow::Result;
-use e2d_tests_cloud::{Cluster, GROUP};
+use crate::{text, wait_terminated_by_hook};
+use anyhow::{Result, ensure};
+use e2d_tests_cloud::{Cluster, FLAGS, GROUP, HookResult, LAUNCH_HOOK, TERMINATION_HOOK};
 
 fn refreshed(name: &str, min_healthy: u8, max_healthy: u8) -> Result<Cluster> {
     let mut cluster = Cluster::new(name)?;
@@ -39,4 +39,37 @@ fn launching_all_at_once_keeps_quorum() -> Result<()> {
 #[test]
 fn terminating_all_at_once_loses_nothing() -> Result<()> {
     refreshed("terminate-all", 0, 100)?.allow_recovery().finish()
+}
+
+#[test]
+fn root_volume_replacement_completes_both_hooks() -> Result<()> {
+    let mut cluster = Cluster::new("root-volume")?;
+    cluster.cloud.configure(|conditions| conditions.skip_os_shutdown = true);
+    let leader = cluster.bootstrap()?.swap_remove(0);
+    cluster.cloud.replace_root_volume(&leader)?;
+    cluster.wait_voters()?;
+    cluster.cloud.finish_root_volume_replacement(&leader)?;
+    cluster.wait_settled()?;
+    let completed = [LAUNCH_HOOK, TERMINATION_HOOK, LAUNCH_HOOK].map(|hook| (hook.to_owned(), HookResult::Continue));
+    assert_eq!(cluster.cloud.instance(&leader.id)?.hook_results, completed);
+    cluster.check_nothing_lost()?;
+    cluster.check_epoch(1)?;
+    cluster.finish()
+}
+
+#[test]
+fn rejected_hook_request_is_reported_and_retried() -> Result<()> {
+    const MESSAGE: &str = "AutoScalingGroup name not found";
+    let mut cluster = Cluster::new("hook-rejected")?;
+    cluster.cloud.configure(|conditions| conditions.hook_rejection = Some(MESSAGE));
+    let instances = cluster.cloud.set_capacity(GROUP, 3)?;
+    cluster.wait_status(&instances[0], &["LifecycleHookFailed", MESSAGE])?;
+    // The probes of `doctor` are meant to be invalid.
+    cluster.wait_voters()?;
+    let report = text(&cluster.e2d(&instances[0], &[&["doctor"], &FLAGS[..]].concat())?);
+    let is_allowed = |line: &str| line.contains("autoscaling:CompleteLifecycleAction") && line.contains("allowed");
+    ensure!(report.lines().any(is_allowed), "{report}");
+    cluster.cloud.configure(|conditions| conditions.hook_rejection = None);
+    cluster.bootstrap()?;
+    cluster.allow("LifecycleHookFailed", "Auto Scaling rejects the requests").finish()
 }

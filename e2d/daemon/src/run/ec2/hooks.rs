@@ -1,4 +1,4 @@
-//! Watches IMDS for termination notices, and completes lifecycle hooks.
+//! Watches for termination notices and root volume replacements, and completes lifecycle hooks.
 
 use super::{Shared, backoff};
 use crate::config::discovery::Hooks;
@@ -22,25 +22,47 @@ const SPOT_GRACE: Duration = Duration::from_mins(1);
 const CLIENT_GRACE: Duration = Duration::from_mins(1);
 /// How long Auto Scaling may take to list a new instance.
 const LISTING_TIMEOUT: Duration = Duration::from_mins(5);
+/// How often Auto Scaling is polled for a root volume replacement. Below the shortest timeout that a hook can have.
+const REPLACEMENT_INTERVAL: Duration = Duration::from_secs(20);
+/// The lifecycle state in which termination hooks delay the replacement of the root volume.
+const REPLACEMENT_WAIT: &str = "ReplacingRootVolume:Wait";
+
+/// Where Auto Scaling is taking this instance.
+#[derive(Default)]
+struct Target {
+    /// The target lifecycle state from IMDS.
+    state: Option<String>,
+    replaces_root_volume: bool,
+}
+
+impl Target {
+    fn requires_drain(&self) -> bool {
+        self.replaces_root_volume || is_termination(self.state.as_deref())
+    }
+}
 
 pub(super) async fn run(shared: Arc<Shared>, lifecycle: watch::Receiver<Lifecycle>) {
-    let (sender, target) = watch::channel(None);
-    tokio::join!(Box::pin(watch_notices(&shared, sender)), Box::pin(serve_hooks(&shared, target, lifecycle)));
+    let (sender, target) = watch::channel(Target::default());
+    tokio::join!(
+        Box::pin(watch_notices(&shared, &sender)),
+        Box::pin(watch_root_volume(&shared, &sender)),
+        Box::pin(serve_hooks(&shared, target, lifecycle))
+    );
 }
 
 fn is_termination(target: Option<&str>) -> bool {
     target.is_some_and(|state| state.ends_with("Terminated"))
 }
 
-async fn watch_notices(shared: &Shared, target: watch::Sender<Option<String>>) {
+async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
     let imds = &shared.session.imds;
     let mut was_interrupted = false;
     loop {
         if let Ok(state @ Some(_)) = imds.target_state().await
-            && state != *target.borrow()
+            && state != target.borrow().state
         {
             // Hook heartbeats start before the wait.
-            target.send_replace(state.clone());
+            target.send_modify(|target| target.state.clone_from(&state));
             if is_termination(state.as_deref()) {
                 wait_for_clients(shared).await;
                 shared.report(Event::Terminating { cause: "Auto Scaling termination", grace: HOOK_GRACE }).await;
@@ -52,13 +74,44 @@ async fn watch_notices(shared: &Shared, target: watch::Sender<Option<String>>) {
                 shared.report(Event::Terminating { cause: "spot interruption", grace: SPOT_GRACE }).await;
             }
             // The instance was hibernated, and has resumed.
-            Ok(false) if was_interrupted && !is_termination(target.borrow().as_deref()) => {
+            Ok(false) if was_interrupted && !target.borrow().requires_drain() => {
                 was_interrupted = false;
                 shared.report(Event::TerminationCancelled).await;
             }
             _ => {}
         }
         tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Drains the node before an instance refresh replaces its root volume. IMDS is not documented to announce that.
+async fn watch_root_volume(shared: &Shared, target: &watch::Sender<Target>) {
+    if shared.context.config.health.hooks == Hooks::None {
+        return;
+    }
+    let started = Instant::now();
+    loop {
+        tokio::time::sleep(backoff(started, REPLACEMENT_INTERVAL).max(REPLACEMENT_INTERVAL / 4)).await;
+        let state = match shared.session.membership().await {
+            Ok(Some(member)) => member.state,
+            Err(Error::Denied(_)) => {
+                tokio::time::sleep(LISTING_TIMEOUT).await;
+                continue;
+            }
+            Ok(None) | Err(_) => continue,
+        };
+        let was_replacing = target.borrow().replaces_root_volume;
+        if state == REPLACEMENT_WAIT && !was_replacing {
+            target.send_modify(|target| target.replaces_root_volume = true);
+            wait_for_clients(shared).await;
+            shared.report(Event::Terminating { cause: "root volume replacement", grace: HOOK_GRACE }).await;
+        } else if was_replacing && matches!(state.as_str(), "InService" | "Pending:Wait") {
+            // The instance did not reboot, so the replacement was cancelled.
+            target.send_modify(|target| target.replaces_root_volume = false);
+            if !target.borrow().requires_drain() {
+                shared.report(Event::TerminationCancelled).await;
+            }
+        }
     }
 }
 
@@ -72,16 +125,12 @@ async fn wait_for_clients(shared: &Shared) {
 }
 
 /// Serves the hooks of each transition. A launch hook fires again when an instance returns from standby.
-async fn serve_hooks(
-    shared: &Shared,
-    mut target: watch::Receiver<Option<String>>,
-    mut lifecycle: watch::Receiver<Lifecycle>,
-) {
+async fn serve_hooks(shared: &Shared, mut target: watch::Receiver<Target>, mut lifecycle: watch::Receiver<Lifecycle>) {
     if shared.context.config.health.hooks == Hooks::None {
         return;
     }
     loop {
-        let terminates = is_termination(target.borrow_and_update().as_deref());
+        let terminates = target.borrow_and_update().requires_drain();
         let transition = if terminates { Transition::Termination } else { Transition::Launch };
         let served = async {
             serve(shared, transition, &mut lifecycle).await;
@@ -138,9 +187,11 @@ async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::R
 async fn apply(shared: &Shared, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
     let Some(member) = shared.session.membership().await? else { return Ok(started.elapsed() > LISTING_TIMEOUT) };
     match (transition, member.state.as_str()) {
-        (Transition::Launch, "Pending:Wait") | (Transition::Termination, "Terminating:Wait") => {}
+        (Transition::Launch, "Pending:Wait") | (Transition::Termination, "Terminating:Wait" | REPLACEMENT_WAIT) => {}
         // IMDS announces the target before the hook starts, for example while a load balancer drains.
-        (Transition::Launch, "Pending") | (Transition::Termination, _) => return Ok(false),
+        // After a root volume replacement, e2d can start before the launch hook does.
+        (Transition::Launch, "Pending" | "ReplacingRootVolume:Proceed" | "RootVolumeReplaced")
+        | (Transition::Termination, _) => return Ok(false),
         (Transition::Launch, _) => return Ok(true),
     }
     let client = shared.session.client().await?;
