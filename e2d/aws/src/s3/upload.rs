@@ -12,7 +12,7 @@ use super::{S3Store, Sse};
 use crate::connect::{answered_within, patience};
 use crate::retry::{is_transient, retry};
 use aws_sdk_s3::Client;
-use aws_sdk_s3::config::Config;
+use aws_sdk_s3::config::{Config, RequestChecksumCalculation};
 use aws_sdk_s3::primitives::ByteStream;
 use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart};
 use bytes::{Bytes, BytesMut};
@@ -66,6 +66,12 @@ pub(super) async fn upload(
     done
 }
 
+/// The checksum of the parts, unless `request_checksum_calculation` is `when_required`. Naming one would override that.
+fn checksum(client: &Client) -> Option<ChecksumAlgorithm> {
+    let setting = client.config().request_checksum_calculation();
+    (setting != Some(&RequestChecksumCalculation::WhenRequired)).then_some(SUMMED_BY)
+}
+
 /// Starts a multipart upload and returns its ID.
 pub(super) async fn create(store: &S3Store, key: &str, mark: &str) -> Result<String, StoreError> {
     let create = |s3: Client| {
@@ -74,7 +80,7 @@ pub(super) async fn create(store: &S3Store, key: &str, mark: &str) -> Result<Str
             Some(Sse { algorithm, key }) => request.server_side_encryption(algorithm).set_ssekms_key_id(key),
             None => request,
         };
-        request.checksum_algorithm(SUMMED_BY).metadata(MARK, mark).send()
+        request.set_checksum_algorithm(checksum(&s3)).metadata(MARK, mark).send()
     };
     let object = store.url(key);
     let id = store.send(create).await.map_err(|error| to_read(PUT, object.clone(), error))?.upload_id;
@@ -110,11 +116,12 @@ impl Target {
     async fn try_part(&self, number: i32, bytes: Bytes) -> Result<CompletedPart, StoreError> {
         let patience = Config::builder().timeout_config(patience(taken_within(0)));
         let part = self.client.upload_part().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
-        let part = part.part_number(number).checksum_algorithm(SUMMED_BY).body(ByteStream::from(bytes));
+        let algorithm = checksum(&self.client);
+        let part = part.part_number(number).set_checksum_algorithm(algorithm.clone()).body(ByteStream::from(bytes));
         let sent = part.customize().config_override(patience).send().await;
         let sent = sent.map_err(|error| to_read(PUT, self.object.clone(), error))?;
         let part = CompletedPart::builder().part_number(number).set_e_tag(sent.e_tag);
-        Ok(part.set_checksum_crc32(sent.checksum_crc32).build())
+        Ok(part.set_checksum_crc32(algorithm.and(sent.checksum_crc32)).build())
     }
 
     async fn try_complete(&self, parts: CompletedMultipartUpload) -> Result<(), StoreError> {

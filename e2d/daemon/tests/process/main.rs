@@ -2,6 +2,7 @@
 
 mod auth;
 mod changes;
+mod checksums;
 mod conventions;
 mod damage;
 mod deaths;
