@@ -1,11 +1,10 @@
 //! The AWS client that all commands share. Each area of AWS adds its methods in its own module.
 
 use crate::error::{Action as _, AwsError};
-use crate::http;
+use crate::http::{self, Overrides, S3Settings, Settings};
 use crate::written::Written;
-use aws_config::retry::RetryConfig;
 use aws_config::timeout::TimeoutConfig;
-use aws_config::{BehaviorVersion, Region, SdkConfig};
+use aws_config::{Region, SdkConfig};
 use std::time::Duration;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -17,6 +16,7 @@ const MAX_ATTEMPTS: u32 = 6;
 #[derive(Clone, Debug)]
 pub struct Aws {
     config: SdkConfig,
+    warnings: Vec<String>,
     pub(crate) written: Written,
 }
 
@@ -34,16 +34,33 @@ impl Aws {
     pub async fn connect(region: Option<&str>) -> Self {
         let timeouts =
             TimeoutConfig::builder().connect_timeout(CONNECT_TIMEOUT).operation_attempt_timeout(ATTEMPT_TIMEOUT);
-        let mut loader = aws_config::defaults(BehaviorVersion::latest())
-            .http_client(http::proxied())
-            .timeout_config(timeouts.build());
-        if http::variable("AWS_MAX_ATTEMPTS").is_none() {
-            loader = loader.retry_config(RetryConfig::standard().with_max_attempts(MAX_ATTEMPTS));
-        }
-        if let Some(region) = region {
-            loader = loader.region(Region::new(region.to_owned()));
-        }
-        Self { config: Box::pin(loader.load()).await, written: Written::default() }
+        let settings = Settings::load().await;
+        let region = match region {
+            Some(region) => Some(Region::new(region.to_owned())),
+            None => settings.region(true).await,
+        };
+        let overrides =
+            Overrides { region, endpoint: None, timeouts: timeouts.build(), default_attempts: MAX_ATTEMPTS };
+        let config = Box::pin(settings.sdk_config(overrides)).await;
+        Self { config, warnings: settings.problems(), written: Written::default() }
+    }
+
+    /// Describes each AWS setting that is ignored because of its value.
+    #[must_use]
+    pub fn warnings(&self) -> &[String] {
+        &self.warnings
+    }
+
+    /// Returns the SDK configuration for a service, named by its SDK id, such as `EC2`.
+    #[must_use]
+    pub fn service_config(&self, service: &str) -> SdkConfig {
+        http::for_service(&self.config, service)
+    }
+
+    /// Returns `max_attempts` if the environment or the profile sets it.
+    #[must_use]
+    pub fn max_attempts(&self) -> Option<u32> {
+        http::max_attempts(&self.config)
     }
 
     /// Returns the region that requests go to.
@@ -65,34 +82,37 @@ impl Aws {
     }
 
     pub(crate) fn autoscaling(&self) -> aws_sdk_autoscaling::Client {
-        aws_sdk_autoscaling::Client::new(&self.config)
+        aws_sdk_autoscaling::Client::new(&self.service_config("Auto Scaling"))
     }
 
     pub(crate) fn cloudformation(&self) -> aws_sdk_cloudformation::Client {
-        aws_sdk_cloudformation::Client::new(&self.config)
+        aws_sdk_cloudformation::Client::new(&self.service_config("CloudFormation"))
     }
 
     pub(crate) fn ec2(&self) -> aws_sdk_ec2::Client {
-        aws_sdk_ec2::Client::new(&self.config)
+        aws_sdk_ec2::Client::new(&self.service_config("EC2"))
     }
 
     pub(crate) fn kms(&self) -> aws_sdk_kms::Client {
-        aws_sdk_kms::Client::new(&self.config)
+        aws_sdk_kms::Client::new(&self.service_config("KMS"))
     }
 
     pub(crate) fn route53(&self) -> aws_sdk_route53::Client {
-        aws_sdk_route53::Client::new(&self.config)
+        aws_sdk_route53::Client::new(&self.service_config("Route 53"))
     }
 
     pub(crate) fn s3(&self) -> aws_sdk_s3::Client {
-        aws_sdk_s3::Client::new(&self.config)
+        // The stack's bucket has no Transfer Acceleration.
+        let S3Settings { path_style, dual_stack, .. } = S3Settings::of(&self.config);
+        let config = aws_sdk_s3::config::Builder::from(&self.service_config("S3"));
+        aws_sdk_s3::Client::from_conf(config.force_path_style(path_style).use_dual_stack(dual_stack).build())
     }
 
     pub(crate) fn ssm(&self) -> aws_sdk_ssm::Client {
-        aws_sdk_ssm::Client::new(&self.config)
+        aws_sdk_ssm::Client::new(&self.service_config("SSM"))
     }
 
     pub(crate) fn sts(&self) -> aws_sdk_sts::Client {
-        aws_sdk_sts::Client::new(&self.config)
+        aws_sdk_sts::Client::new(&self.service_config("STS"))
     }
 }

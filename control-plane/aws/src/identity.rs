@@ -1,11 +1,11 @@
 //! Reads the instance identity and tags from EC2 instance metadata, using `IMDSv2` only.
 
-use crate::http;
+use crate::http::Settings;
 use aws_config::imds::client::{Client, error::ImdsError};
-use aws_config::provider_config::ProviderConfig;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use tokio::sync::OnceCell;
 
 const DOCUMENT: &str = "/latest/dynamic/instance-identity/document";
 /// Their names, and below it the value of each. They are there if the instance was started so.
@@ -40,6 +40,9 @@ pub enum IdentityError {
     /// It said something else.
     #[error("EC2 instance metadata returned an invalid identity document")]
     Document(#[from] serde_json::Error),
+    /// The environment forbids the request.
+    #[error("cannot read EC2 instance metadata: AWS_EC2_METADATA_DISABLED is true")]
+    Disabled,
 }
 
 fn refused(error: ImdsError) -> IdentityError {
@@ -47,19 +50,18 @@ fn refused(error: ImdsError) -> IdentityError {
 }
 
 /// An instance metadata client. It caches its session token.
-#[derive(Debug)]
-pub struct Metadata(Client);
-
-impl Default for Metadata {
-    fn default() -> Self {
-        Self(Client::builder().configure(&ProviderConfig::without_region().with_http_client(http::direct())).build())
-    }
-}
+#[derive(Debug, Default)]
+pub struct Metadata(OnceCell<Option<Client>>);
 
 impl Metadata {
+    async fn client(&self) -> Result<&Client, IdentityError> {
+        let connect = || async { Settings::load().await.imds_client(Settings::IMDS_DEFAULT_ATTEMPTS) };
+        self.0.get_or_init(connect).await.as_ref().ok_or(IdentityError::Disabled)
+    }
+
     /// Returns whether Auto Scaling is terminating this instance.
     pub async fn is_terminating(&self) -> Result<bool, IdentityError> {
-        Ok(get_or_empty(&self.0, TARGET_STATE).await?.trim().ends_with("Terminated"))
+        Ok(get_or_empty(self.client().await?, TARGET_STATE).await?.trim().ends_with("Terminated"))
     }
 }
 
@@ -74,11 +76,12 @@ async fn get_or_empty(client: &Client, path: &str) -> Result<String, IdentityErr
 impl Identity {
     /// Asks for it. Where there is no AWS this takes some seconds.
     pub async fn ask() -> Result<Self, IdentityError> {
-        let Metadata(client) = Metadata::default();
+        let metadata = Metadata::default();
+        let client = metadata.client().await?;
         let document = client.get(DOCUMENT).await.map_err(refused)?;
         let identity: Self = serde_json::from_str(document.as_ref())?;
         let mut tags = BTreeMap::new();
-        for name in get_or_empty(&client, TAGS).await?.lines() {
+        for name in get_or_empty(client, TAGS).await?.lines() {
             let value = client.get(format!("{TAGS}/{name}")).await.map_err(refused)?;
             tags.insert(name.to_owned(), value.as_ref().to_owned());
         }

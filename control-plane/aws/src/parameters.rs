@@ -5,6 +5,7 @@
 
 use crate::client::Aws;
 use crate::error::{Action as _, AwsError, ErrorKind, optional};
+use crate::http::for_service;
 use crate::written::Written;
 use aws_config::SdkConfig;
 use aws_sdk_ssm::Client;
@@ -49,7 +50,7 @@ impl Parameters {
     #[must_use]
     pub fn of(config: &SdkConfig, path: &str) -> Self {
         Self {
-            client: Client::new(config),
+            client: Client::new(&for_service(config, "SSM")),
             path: path.trim_end_matches('/').into(),
             key: None,
             written: Written::default(),

@@ -1,10 +1,19 @@
-//! HTTP clients for the AWS SDK, on rustls with aws-lc-rs.
+//! HTTP clients for the AWS SDK, on rustls with aws-lc-rs, and the SDK's configuration.
 //!
-//! Both binaries use these, so that they treat proxies alike.
+//! Both binaries use these, so that they treat proxies and [`Settings`] alike.
+
+mod config;
+mod credentials;
+mod service;
+mod settings;
+
+pub use config::{Overrides, provider_config};
+pub use service::{S3Settings, for_service, max_attempts};
+pub use settings::Settings;
 
 use aws_smithy_http_client::proxy::ProxyConfig;
-use aws_smithy_http_client::tls::Provider;
 use aws_smithy_http_client::tls::rustls_provider::CryptoMode;
+use aws_smithy_http_client::tls::{Provider, TlsContext};
 use aws_smithy_http_client::{Builder, Connector};
 use aws_smithy_runtime_api::client::http::SharedHttpClient;
 use e2d_support::code::Code;
@@ -23,18 +32,24 @@ pub fn direct() -> SharedHttpClient {
 /// Plain HTTP is never proxied, which keeps IMDS and container credentials away from the proxy.
 #[must_use]
 pub fn proxied() -> SharedHttpClient {
-    let Some(proxy) = proxy() else { return direct() };
+    client(proxy(None), TlsContext::default())
+}
+
+fn client(proxy: Option<ProxyConfig>, tls: TlsContext) -> SharedHttpClient {
+    let Some(proxy) = proxy else {
+        return Builder::new().tls_provider(Provider::Rustls(CryptoMode::AwsLc)).tls_context(tls).build_https();
+    };
     Builder::new().build_with_connector_fn(move |settings, components| {
         let mut connector = Connector::builder().proxy_config(proxy.clone());
         connector.set_connector_settings(settings.cloned());
         if let Some(components) = components {
             connector.set_sleep_impl(components.sleep_impl());
         }
-        connector.tls_provider(Provider::Rustls(CryptoMode::AwsLc)).build()
+        connector.tls_provider(Provider::Rustls(CryptoMode::AwsLc)).tls_context(tls.clone()).build()
     })
 }
 
-fn proxy() -> Option<ProxyConfig> {
+fn proxy(imds_endpoint: Option<String>) -> Option<ProxyConfig> {
     let url = variable("HTTPS_PROXY").or_else(|| variable("https_proxy"))?;
     let url = if url.contains("://") { url } else { format!("http://{url}") };
     let mut exempt = variable("NO_PROXY").or_else(|| variable("no_proxy")).unwrap_or_default();
@@ -42,7 +57,7 @@ fn proxy() -> Option<ProxyConfig> {
     if exempt.split(',').any(|entry| entry.trim() == "*") {
         return None;
     }
-    for endpoint in CREDENTIAL_ENDPOINTS.into_iter().filter_map(variable) {
+    for endpoint in CREDENTIAL_ENDPOINTS.into_iter().filter_map(variable).chain(imds_endpoint) {
         exempt.extend([",", host(&endpoint).unwrap_or_default()]);
     }
     let Ok(proxy) = ProxyConfig::https(url) else {

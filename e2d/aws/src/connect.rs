@@ -1,19 +1,15 @@
 //! Resolves the endpoint and credentials the same way as the AWS tools.
 
 use crate::Login;
-use aws_config::SdkConfig;
-use aws_config::environment::EnvironmentVariableRegionProvider;
-use aws_config::imds::region::ImdsRegionProvider;
-use aws_config::meta::region::RegionProviderChain;
-use aws_config::profile::ProfileFileRegionProvider;
-use aws_config::provider_config::ProviderConfig;
+use crate::retry::retry_up_to;
 use aws_config::retry::RetryConfig;
 use aws_config::timeout::TimeoutConfig;
 use aws_config::web_identity_token::{StaticConfiguration, WebIdentityTokenCredentialsProvider};
-use aws_config::{BehaviorVersion, Region};
-use aws_sdk_s3::config::{Credentials, SharedHttpClient};
-use e2d_aws_http::{self as http, variable};
+use aws_config::{Region, SdkConfig};
+use aws_sdk_s3::config::{Credentials, SharedCredentialsProvider, SharedHttpClient};
+use e2d_aws_http::{self as http, Overrides, Settings, variable};
 use secrecy::ExposeSecret as _;
+use std::error::Error;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
@@ -33,14 +29,13 @@ const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
 /// Where everything is, and who asks.
 pub(super) struct Site {
     pub(super) config: SdkConfig,
-    /// Whether it is not AWS.
-    pub(super) is_elsewhere: bool,
     /// When the region lookup failed, if the region is only the default.
     guessed_at: Option<Instant>,
 }
 
 struct Made<C> {
     client: C,
+    max_attempts: Option<u32>,
     guessed_at: Option<Instant>,
 }
 
@@ -63,12 +58,25 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
     /// The client. It is made in a task of its own, for whoever asks first may not have the patience: outside of AWS the search
     /// for a region takes seconds.
     pub(super) async fn client(&self) -> C {
+        self.read(|made| made.client.clone()).await
+    }
+
+    /// Retries transient failures, as often as the `max_attempts` setting allows.
+    pub(super) async fn retry<T, E: Error, F: Future<Output = Result<T, E>>>(
+        &self,
+        is_transient: impl Fn(&E) -> bool,
+        attempt: impl Fn() -> F,
+    ) -> Result<T, E> {
+        retry_up_to(self.read(|made| made.max_attempts).await, is_transient, attempt).await
+    }
+
+    async fn read<T>(&self, field: impl FnOnce(&Made<C>) -> T) -> T {
         let mut made =
             self.made.lock().unwrap_or_else(PoisonError::into_inner).get_or_insert_with(|| self.make()).clone();
         if let Ok(client) = made.wait_for(Option::is_some).await
-            && let Some(Made { client, .. }) = &*client
+            && let Some(made) = &*client
         {
-            return client.clone();
+            return field(made);
         }
         // The task went with its runtime, and so does this one.
         std::future::pending().await
@@ -87,27 +95,23 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
         let (login, build) = (self.login.clone(), self.build.clone());
         tokio::spawn(async move {
             let site = connect(&login).await;
-            done.send_replace(Some(Made { client: build(&site), guessed_at: site.guessed_at }));
+            let max_attempts = http::max_attempts(&site.config);
+            done.send_replace(Some(Made { client: build(&site), max_attempts, guessed_at: site.guessed_at }));
         });
         made
     }
 }
 
 async fn connect(login: &Login) -> Site {
-    // AWS's own host names hold the name of the bucket, and its machines know their region. Nobody else's do.
-    let is_elsewhere = login.endpoint.is_some()
-        || ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"].into_iter().any(|name| variable(name).is_some());
-    let mut lookup = RegionProviderChain::first_try(EnvironmentVariableRegionProvider::new())
-        .or_else(ProfileFileRegionProvider::new());
-    if !is_elsewhere {
-        let known = ProviderConfig::without_region().with_http_client(http::direct());
-        lookup = lookup.or_else(ImdsRegionProvider::builder().configure(&known).build());
-    }
-    let region = lookup.region().await;
+    let settings = Settings::load().await;
+    // With another S3 server, this is probably not an EC2 instance, and the lookup in IMDS would take seconds.
+    let is_elsewhere = login.endpoint.is_some() || settings.has_endpoint_variable("S3");
+    let region = settings.region(!is_elsewhere).await;
     let guessed_at = (region.is_none() && !is_elsewhere).then(Instant::now);
-    let config = sdk_config(login, region.unwrap_or(REGION).as_ref()).await;
-    // See `crate::retry`. The credential providers keep their retries.
-    Site { config: config.into_builder().retry_config(RetryConfig::disabled()).build(), is_elsewhere, guessed_at }
+    let config = configure(&settings, login, region.unwrap_or(REGION)).await;
+    // See `crate::retry`. The credential providers keep their retries, and the adaptive mode its rate limiter.
+    let retries = config.retry_config().cloned().unwrap_or_else(RetryConfig::standard).with_max_attempts(1);
+    Site { config: config.into_builder().retry_config(retries).build(), guessed_at }
 }
 
 /// Returns an HTTP client that never uses a proxy, for IMDS.
@@ -121,24 +125,26 @@ pub fn direct_http_client() -> SharedHttpClient {
 /// It has e2d's TLS stack and timeouts and the SDK's standard retries, and honours `HTTPS_PROXY`, `NO_PROXY` and
 /// the SDK's endpoint and credential variables.
 pub async fn sdk_config(login: &Login, region: &str) -> SdkConfig {
-    let (http, region) = (http::proxied(), Region::new(region.to_owned()));
-    let mut loader = aws_config::defaults(BehaviorVersion::latest())
-        .http_client(http.clone())
-        .region(region.clone())
-        .timeout_config(patience(ANSWER_WITHIN));
-    if let Some(url) = &login.endpoint {
-        loader = loader.endpoint_url(url);
-    }
-    if let Some((id, secret)) = &login.key {
-        loader = loader.credentials_provider(Credentials::new(id, secret.expose_secret(), None, None, "configuration"));
+    configure(&Settings::load().await, login, Region::new(region.to_owned())).await
+}
+
+async fn configure(settings: &Settings, login: &Login, region: Region) -> SdkConfig {
+    let overrides = Overrides {
+        region: Some(region),
+        endpoint: login.endpoint.clone(),
+        timeouts: patience(ANSWER_WITHIN),
+        default_attempts: RetryConfig::standard().max_attempts(),
+    };
+    let config = Box::pin(settings.sdk_config(overrides)).await;
+    let provider = if let Some((id, secret)) = &login.key {
+        SharedCredentialsProvider::new(Credentials::new(id, secret.expose_secret(), None, None, "configuration"))
     } else if let Some(role) = web_identity(login) {
-        // `with_default_region` would build an IMDS client before an HTTP client is set, which panics.
-        let known = ProviderConfig::without_region().with_http_client(http).with_region(Some(region));
-        let known = known.with_timeout_config(patience(ANSWER_WITHIN));
-        let provider = WebIdentityTokenCredentialsProvider::builder().configure(&known).static_configuration(role);
-        loader = loader.credentials_provider(provider.build());
-    }
-    Box::pin(loader.load()).await
+        let provider = WebIdentityTokenCredentialsProvider::builder().configure(&http::provider_config(&config));
+        SharedCredentialsProvider::new(provider.static_configuration(role).build())
+    } else {
+        return config;
+    };
+    config.into_builder().credentials_provider(provider).build()
 }
 
 /// How long an attempt may take while so much is sent, by it and by others at the same time.

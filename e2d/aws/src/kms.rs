@@ -2,11 +2,12 @@
 
 use crate::Login;
 use crate::connect::{Connection, Site};
-use crate::retry::{is_transient, retry};
+use crate::retry::is_transient;
 use aws_sdk_kms::Client;
 use aws_sdk_kms::config::{Builder, Region};
 use aws_sdk_kms::error::{ProvideErrorMetadata, SdkError};
 use aws_sdk_kms::primitives::Blob;
+use e2d_aws_http::for_service;
 use e2d_backup::keys::{MasterKey, MasterKeyError, Secret, Wrapped};
 use e2d_backup::store::BoxFuture;
 use std::error::Error;
@@ -80,7 +81,9 @@ impl KmsKey {
     #[must_use]
     pub fn new(arn: KmsArn, login: Login) -> Self {
         let region = Region::new(arn.region.clone());
-        let build = move |site: &Site| Client::from_conf(Builder::from(&site.config).region(region.clone()).build());
+        let build = move |site: &Site| {
+            Client::from_conf(Builder::from(&for_service(&site.config, "KMS")).region(region.clone()).build())
+        };
         Self { arn, connection: Connection::new(login, Arc::new(build)) }
     }
 
@@ -125,7 +128,7 @@ impl MasterKey for KmsKey {
         Box::pin(async {
             let request = self.connection.client().await.encrypt().key_id(&self.arn.arn);
             let request = request.encryption_context(CONTEXT.0, CONTEXT.1).plaintext(Blob::new(key.as_slice()));
-            let response = retry(is_transient, || request.clone().send()).await;
+            let response = self.connection.retry(is_transient, || request.clone().send()).await;
             let response = response.map_err(|error| self.classify("kms:Encrypt", error))?;
             let bytes = response.ciphertext_blob.ok_or(MasterKeyError::Unfit)?.into_inner();
             let resolved_key_id = response.key_id.filter(|id| *id != self.arn.arn && self.may_be(id));
@@ -140,7 +143,7 @@ impl MasterKey for KmsKey {
             }
             let request = self.connection.client().await.decrypt().key_id(&self.arn.arn);
             let request = request.encryption_context(CONTEXT.0, CONTEXT.1).ciphertext_blob(Blob::new(wrapped));
-            let response = retry(is_transient, || request.clone().send()).await;
+            let response = self.connection.retry(is_transient, || request.clone().send()).await;
             let response = response.map_err(|error| self.classify("kms:Decrypt", error))?;
             let key = Zeroizing::new(response.plaintext.unwrap_or_default().into_inner());
             key.as_slice().try_into().map(Zeroizing::new).map_err(|_| MasterKeyError::Unfit)

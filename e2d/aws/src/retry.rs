@@ -20,11 +20,20 @@ pub(crate) async fn retry<T, E: Error, F: Future<Output = Result<T, E>>>(
     is_transient: impl Fn(&E) -> bool,
     attempt: impl Fn() -> F,
 ) -> Result<T, E> {
-    let started = Instant::now();
+    retry_up_to(None, is_transient, attempt).await
+}
+
+/// Like [`retry`], with another number of attempts than the default.
+pub(crate) async fn retry_up_to<T, E: Error, F: Future<Output = Result<T, E>>>(
+    max_attempts: Option<u32>,
+    is_transient: impl Fn(&E) -> bool,
+    attempt: impl Fn() -> F,
+) -> Result<T, E> {
+    let (started, max_attempts) = (Instant::now(), max_attempts.unwrap_or(ATTEMPTS));
     let (mut attempts, mut delay) = (1, FIRST_DELAY);
     loop {
         match Box::pin(attempt()).await {
-            Err(error) if attempts < ATTEMPTS && started.elapsed() < DEADLINE && is_transient(&error) => {
+            Err(error) if attempts < max_attempts && started.elapsed() < DEADLINE && is_transient(&error) => {
                 tracing::debug!(%error, attempts, "retrying AWS request");
             }
             outcome => return outcome,

@@ -24,12 +24,12 @@ pub use sse::{InvalidSse, Sse};
 
 use crate::Login;
 use crate::connect::{Connection, Site, answered_within, patience};
-use crate::retry::retry;
 use answer::{DELETE, GET, LIST, PUT, REPLACE, is_missing, to_read, to_write};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Builder, Config, ResponseChecksumValidation};
 use aws_sdk_s3::error::ProvideErrorMetadata as _;
 use aws_sdk_s3::primitives::ByteStream;
+use e2d_aws_http::{S3Settings, for_service};
 use e2d_backup::store::{
     BoxFuture, Condition, Disposition, Download, Entry, Key, LIST_LIMIT, Object, Page, Prefix, RuleMode, RuleReport,
     Span, Stamp, Store, StoreError, Version,
@@ -66,8 +66,13 @@ impl S3Store {
     /// first asked for something, so that nothing waits for that which does not need the store (S17).
     #[must_use]
     pub fn new(bucket: Bucket, login: Login) -> Self {
-        let build =
-            |site: &Site| Client::from_conf(Builder::from(&site.config).force_path_style(site.is_elsewhere).build());
+        let build = |site: &Site| {
+            let S3Settings { path_style, dual_stack, accelerate } = S3Settings::of(&site.config);
+            let config = Builder::from(&for_service(&site.config, "S3"));
+            Client::from_conf(
+                config.force_path_style(path_style).use_dual_stack(dual_stack).accelerate(accelerate).build(),
+            )
+        };
         let connection = Connection::new(login, Arc::new(build));
         Self { bucket, connection, redirected: Mutex::new(None), sse: None, is_sound: OnceCell::new() }
     }
@@ -174,7 +179,7 @@ impl Store for S3Store {
 
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
         let is_transient = |error: &StoreError| error.disposition() == Disposition::Retry;
-        Box::pin(retry(is_transient, move || self.get_once(key.as_str(), limit_bytes)))
+        Box::pin(self.connection.retry(is_transient, move || self.get_once(key.as_str(), limit_bytes)))
     }
 
     fn put<'a>(

@@ -1,16 +1,19 @@
 //! This node's access to EC2, shared by the daemon and `e2d doctor`.
 
 use crate::config::discovery::Discovery;
-use e2d_aws::Login;
+use e2d_aws::{Login, Settings};
 use e2d_core::cloud::InstanceState;
 use e2d_ec2::{Client, Error, Identity, Imds, Instance, Lookup, Membership};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use tokio::sync::{Mutex, OnceCell};
 
+/// Few, because every caller polls.
+const IMDS_ATTEMPTS: u32 = 2;
+
 /// Clients that connect on first use, so that AWS is never in the start path (S17).
 pub(crate) struct Session {
-    pub(crate) imds: Imds,
+    imds: OnceCell<Imds>,
     login: Login,
     identity: OnceCell<Identity>,
     client: OnceCell<Client>,
@@ -47,7 +50,7 @@ impl Session {
         // `--aws-access-key` is for the backup store, which may be in another account or outside AWS.
         let login = Login { session: login.session.clone(), ..Login::default() };
         Self {
-            imds: Imds::new(e2d_aws::direct_http_client()),
+            imds: OnceCell::new(),
             login,
             identity: OnceCell::new(),
             client: OnceCell::new(),
@@ -55,14 +58,22 @@ impl Session {
         }
     }
 
+    pub(crate) async fn imds(&self) -> &Imds {
+        self.imds.get_or_init(async || Imds::with_client(Settings::load().await.imds_client(IMDS_ATTEMPTS))).await
+    }
+
     pub(crate) async fn identity(&self) -> Result<&Identity, Error> {
-        self.identity.get_or_try_init(|| self.imds.identity()).await
+        let imds = self.imds().await;
+        self.identity.get_or_try_init(|| imds.identity()).await
     }
 
     /// Returns the client for this instance's region. `AWS_REGION` may name the bucket's region instead.
     pub(crate) async fn client(&self) -> Result<&Client, Error> {
         let region = &self.identity().await?.region;
-        let connect = async || Client::new(&Box::pin(e2d_aws::sdk_config(&self.login, region)).await);
+        let connect = async || {
+            let config = Box::pin(e2d_aws::sdk_config(&self.login, region)).await;
+            Client::with_services(|service| e2d_aws::for_service(&config, service), e2d_aws::max_attempts(&config))
+        };
         Ok(self.client.get_or_init(connect).await)
     }
 

@@ -34,6 +34,12 @@ impl Imds {
         Self((!is_disabled).then(|| aws_config::imds::Client::builder().configure(&config).max_attempts(2).build()))
     }
 
+    /// Wraps a configured client. `None` means that IMDS is disabled.
+    #[must_use]
+    pub fn with_client(client: Option<aws_config::imds::Client>) -> Self {
+        Self(client)
+    }
+
     /// Reads the identity document.
     pub async fn identity(&self) -> Result<Identity, Error> {
         let document = self.get("/latest/dynamic/instance-identity/document").await?;

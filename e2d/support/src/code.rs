@@ -23,6 +23,8 @@ pub enum Code {
     GossipAcceptFailed,
     /// `HTTPS_PROXY` is not a valid URL, so AWS requests use no proxy.
     ProxyUrlInvalid,
+    /// An AWS SDK setting, such as `AWS_CA_BUNDLE` or `retry_mode`, has an unusable value and is ignored.
+    AwsSettingInvalid,
 }
 
 impl fmt::Display for Code {

@@ -53,6 +53,8 @@ impl Host {
     pub fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = self.namespace.command(program);
         command.env_clear().envs(Self::environment()).env("HOME", &self.disk).current_dir(&self.disk);
+        // The default of one second is too short for a gateway that shares the CPU with every instance.
+        command.env("AWS_METADATA_SERVICE_TIMEOUT", "20");
         command.env("PATH", std::env::var_os("PATH").unwrap_or_default());
         command
     }

@@ -2,3 +2,5 @@
 
 #[cfg(test)]
 mod parameters;
+#[cfg(test)]
+mod settings;

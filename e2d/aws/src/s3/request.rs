@@ -1,7 +1,7 @@
 //! Sends requests to the region that the bucket is in.
 
 use super::S3Store;
-use crate::retry::{is_transient, retry, status};
+use crate::retry::{is_transient, status};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::Region;
 use aws_sdk_s3::error::{ProvideErrorMetadata, SdkError};
@@ -24,7 +24,7 @@ impl S3Store {
         E: ProvideErrorMetadata + Error + 'static,
         F: Future<Output = Result<T, SdkError<E>>>,
     {
-        retry(is_transient, || self.send_once(&request)).await
+        self.connection.retry(is_transient, || self.send_once(&request)).await
     }
 
     /// Sends a request without retries. It still follows a region redirect: S3 has not executed such a request.

@@ -6,7 +6,6 @@ use anyhow::{Context as _, Result, ensure};
 use e2d_aws::{Bucket, Login, S3Store};
 use e2d_backup::store::{Key, Store as _, StoreError};
 use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch, wait_for_async};
-use std::net::TcpListener;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
@@ -16,32 +15,34 @@ const CLIENT: &str = "E2D_TEST_AWS_CLIENT";
 const PATIENCE: Duration = Duration::from_mins(1);
 const MISSING: Fate = Fate::Answered(404, &[], "<Error><Code>NoSuchKey</Code></Error>");
 
-fn is_client() -> bool {
+pub(crate) fn is_client() -> bool {
     std::env::var_os(CLIENT).is_some()
 }
 
 /// Runs the current test as the client, with only these variables.
-fn run_client(variables: &[(&str, &str)]) -> Result<()> {
-    let mut command = Command::new(std::env::current_exe()?);
-    command.args(["--exact", std::thread::current().name().context("unnamed test")?]).env_clear().env(CLIENT, "1");
+pub(crate) fn run_client(variables: &[(&str, &str)]) -> Result<()> {
+    run_through(Command::new(std::env::current_exe()?).args(["--exact", &test_name()?]), variables)
+}
+
+pub(crate) fn test_name() -> Result<String> {
+    Ok(std::thread::current().name().context("unnamed test")?.into())
+}
+
+/// Like [`run_client`], with a command that starts the test.
+pub(crate) fn run_through(command: &mut Command, variables: &[(&str, &str)]) -> Result<()> {
+    // The default of one second for IMDS is too short on a busy machine.
+    command.env_clear().env(CLIENT, "1").env("AWS_METADATA_SERVICE_TIMEOUT", "60");
     let output = command.env("AWS_EC2_METADATA_DISABLED", "true").envs(variables.iter().copied()).output()?;
     let stdout = String::from_utf8_lossy(&output.stdout);
     ensure!(output.status.success() && stdout.contains("1 passed"), "{stdout}");
     Ok(())
 }
 
-/// A server that answers every request itself.
-fn mock() -> Result<Proxy> {
-    let mock = Proxy::start(TcpListener::bind("127.0.0.1:0")?.local_addr()?, None)?;
-    mock.judge(|_| Fate::Refused(404));
-    Ok(mock)
-}
-
 /// Serves instance and container credentials. The first region lookup fails.
 fn imds() -> Result<Proxy> {
     const CREDENTIALS: &str = r#"{"Code":"Success","AccessKeyId":"id","SecretAccessKey":"secret","Token":"token",
         "Expiration":"2099-01-01T00:00:00Z"}"#;
-    let (imds, has_failed) = (mock()?, AtomicBool::new(false));
+    let (imds, has_failed) = (Proxy::mock()?, AtomicBool::new(false));
     imds.judge(move |request| match request.uri().path().rsplit('/').next() {
         Some("token") => Fate::Answered(200, &[("x-aws-ec2-metadata-token-ttl-seconds", "21600")], "token"),
         Some("region") if has_failed.swap(true, Ordering::Relaxed) => Fate::Answered(200, &[], "us-gov-west-1"),
@@ -60,7 +61,7 @@ async fn https_proxy_applies_to_s3_but_not_to_credentials() -> Result<()> {
         ensure!(matches!(found, Err(StoreError::Unreachable { .. })), "{found:?}");
         return Ok(());
     }
-    let (imds, proxy, s3) = (imds()?, mock()?, mock()?);
+    let (imds, proxy, s3) = (imds()?, Proxy::mock()?, Proxy::mock()?);
     let seen = Arc::new(Mutex::new(Vec::new()));
     let log = seen.clone();
     proxy.judge(move |request| {
@@ -99,7 +100,7 @@ async fn a_failed_region_lookup_is_repeated() -> Result<()> {
         ensure!(wait_for_async(PATIENCE, "the right region", async || store.get(&key, 9).await).await?.is_none());
         return Ok(());
     }
-    let (scratch, imds, s3) = (Scratch::new("region-lookup")?, imds()?, mock()?);
+    let (scratch, imds, s3) = (Scratch::new("region-lookup")?, imds()?, Proxy::mock()?);
     s3.judge(|request| {
         let is_right = request.headers()["authorization"].to_str().unwrap().contains("/us-gov-west-1/");
         if is_right { MISSING } else { Fate::Refused(403) }
@@ -125,7 +126,7 @@ async fn a_web_identity_works_with_a_session_name() -> Result<()> {
         return Ok(());
     }
     let scratch = Scratch::new("web-identity")?;
-    let (server, dead_end) = (S3Server::moto(&scratch)?, mock()?);
+    let (server, dead_end) = (S3Server::moto(&scratch)?, Proxy::mock()?);
     let token = scratch.path().join("token");
     std::fs::write(&token, "token")?;
     run_client(&[

@@ -3,15 +3,21 @@
 #[cfg(test)]
 mod contract;
 #[cfg(test)]
+mod credentials;
+#[cfg(test)]
 mod environment;
 #[cfg(test)]
 mod kms;
 #[cfg(test)]
 mod lifecycle;
 #[cfg(test)]
+mod recorder;
+#[cfg(test)]
 mod refusals;
 #[cfg(test)]
 mod requests;
+#[cfg(test)]
+mod settings;
 #[cfg(test)]
 mod weather;
 

@@ -55,7 +55,7 @@ fn is_termination(target: Option<&str>) -> bool {
 }
 
 async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
-    let imds = &shared.session.imds;
+    let imds = shared.session.imds().await;
     let mut was_interrupted = false;
     loop {
         if let Ok(state @ Some(_)) = imds.target_state().await
