@@ -30,7 +30,7 @@ pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
     let path = context.home.join("discovery");
     let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| memory::decode(&bytes).ok()).unwrap_or_default();
     context.discovered.send_replace(cache.addresses);
-    let (started, mut complete_at) = (Instant::now(), Instant::now());
+    let (started, mut incomplete_since) = (Instant::now(), None::<Instant>);
     let mut unresolved = Vec::new();
     loop {
         let problems = match Box::pin(session.discover(&method)).await {
@@ -51,10 +51,8 @@ pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
                     tokio::task::block_in_place(|| save(&path, addresses));
                 }
                 shared.report(Event::Zones(found.instances.into_iter().filter_map(|found| found.zone).collect())).await;
-                if found.problems.is_empty() {
-                    complete_at = Instant::now();
-                }
-                if complete_at.elapsed() < GRACE { vec![] } else { found.problems }
+                incomplete_since = (!found.problems.is_empty()).then(|| incomplete_since.unwrap_or_else(Instant::now));
+                if incomplete_since.is_some_and(|since| since.elapsed() >= GRACE) { found.problems } else { vec![] }
             }
             Err(error) => vec![error.to_string()],
         };
