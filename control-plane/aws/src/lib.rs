@@ -21,8 +21,9 @@ mod parameters;
 mod routes;
 mod settings;
 mod stacks;
+mod written;
 
-pub use attachments::{Interface, Launch};
+pub use attachments::{Interface, Launch, Partial};
 pub use change_sets::{ChangeAction, ChangeSet, ResourceChange, TemplateSource};
 pub use client::{Aws, Caller};
 pub use error::{AwsError, ErrorKind};

@@ -6,9 +6,11 @@ use crate::poll::Poll;
 use anyhow::Result;
 use control_plane_aws::{AwsError, ChangeSet, ResourceChange, TemplateSource};
 use jiff::Timestamp;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_mins(10);
+/// How long a new change set may be missing. After that, the execution of another one has deleted it.
+const PROPAGATION: Duration = Duration::from_secs(30);
 
 /// A change set with a unique name, so that concurrent and interrupted runs do not collide.
 pub(super) struct Proposal<'a> {
@@ -40,18 +42,39 @@ impl<'a> Proposal<'a> {
         let Self { target, stack, name } = self;
         target.aws.create_change_set(stack, name, is_new, template).await?;
         let mut poll = Poll::new(Code::StackInProgress, TIMEOUT);
+        let created = Instant::now();
         loop {
-            match target.aws.change_set(stack, name).await? {
+            let state = match target.aws.change_set(stack, name).await {
+                Err(error) if error.is("ChangeSetNotFound") && created.elapsed() < PROPAGATION => ChangeSet::Pending,
+                state => state?,
+            };
+            match state {
                 ChangeSet::Pending => poll.wait(&format!("waiting for the change set of stack {stack}")).await?,
                 ChangeSet::Ready(changes) => return Ok(Some(changes)),
                 ChangeSet::Unchanged => return Ok(None),
                 ChangeSet::Failed(reason) => {
-                    let error =
-                        Code::ChangeSetFailed.error(format!("the change set of stack {stack} failed: {reason}"));
+                    let causes = Box::pin(self.causes(&reason)).await;
+                    let message = format!("the change set of stack {stack} failed: {reason}{causes}");
+                    let error = Code::ChangeSetFailed.error(message);
                     return Err(error.hint("fix the cause and run the command again; no resource was changed").into());
                 }
             }
         }
+    }
+
+    /// Returns the lines that name the resources at fault. The events can lag behind the status that refers to them.
+    async fn causes(&self, reason: &str) -> String {
+        let is_expected = reason.contains("EarlyValidation") || reason.contains("DescribeEvents");
+        for delay in [0, 1, 2, 4] {
+            tokio::time::sleep(Duration::from_secs(delay)).await;
+            match self.target.aws.change_set_errors(self.stack, &self.name).await {
+                Ok(lines) if !lines.is_empty() => return format!("\n  {}", lines.join("\n  ")),
+                Ok(_) if is_expected => {}
+                Err(error) if is_expected => return format!("\n  cannot list the resources at fault: {error}"),
+                _ => break,
+            }
+        }
+        String::new()
     }
 
     pub(super) async fn execute(&self) -> Result<(), AwsError> {

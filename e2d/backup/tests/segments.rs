@@ -147,7 +147,7 @@ async fn a_comparison_skips_deltas_whose_key_is_missing() {
     write(&store, &keys, &[segment(&base, &all, (base.last, end))]).await;
     add(&store, &keys, &base, end.0).await.unwrap();
     let (_, key) = segment::key_places(&*store).await.unwrap().remove(0);
-    store.delete(&Key::new(key.to_string()).unwrap()).await.unwrap();
+    store.delete(&Key::new(key.to_string().trim_start_matches("data key ")).unwrap()).await.unwrap();
     let found = segment::compare(&store, &keys, STREAM, &base.path, base.last).await.unwrap();
     assert_eq!((found.conflict, found.last_delta), (None, end));
 }

@@ -33,6 +33,12 @@ pub struct OperatorFaults {
 pub struct Conditions {
     /// Services whose requests hang: `ec2`, `autoscaling`, `s3` or `imds`.
     pub outages: Vec<&'static str>,
+    /// Zone with a service disruption. For every caller, `DescribeInstances` fails unless it names only instances elsewhere.
+    pub impaired_zone: Option<String>,
+    /// Reject `DescribeNetworkInterfaces` without pagination or an indexed filter, as EC2 does in a large account.
+    pub many_interfaces: bool,
+    /// Number of reads, by any caller, that miss a new parameter, key, bucket, change set, group or capacity.
+    pub stale_reads: u32,
     /// Throttle every nth EC2 or Auto Scaling request of each instance.
     pub throttle_every: Option<u64>,
     /// Maximum number of items in a `Describe` response.
@@ -41,6 +47,8 @@ pub struct Conditions {
     pub policy: Option<Value>,
     /// IAM action that is denied regardless of the policy.
     pub denied_action: Option<String>,
+    /// Message of a `ValidationError` with which every completion and heartbeat of a lifecycle action fails.
+    pub hook_rejection: Option<&'static str>,
     /// Cut the power instead of sending SIGTERM.
     pub skip_os_shutdown: bool,
     /// Leave new instances out of `Describe` responses.
@@ -55,6 +63,8 @@ pub struct Conditions {
     pub hook_timeout: Option<Duration>,
     /// Type or logical id of the resources that CloudFormation fails to create, update or delete, except in a rollback.
     pub failing_resource: Option<String>,
+    /// Logical id of a resource that fails early validation in every change set that changes it.
+    pub invalid_resource: Option<String>,
     /// Faults of the operator's requests.
     pub operator: OperatorFaults,
 }
@@ -97,6 +107,8 @@ pub(crate) struct State {
     pub(crate) requests: Requests,
     /// Throttleable requests by instance id.
     pub(crate) calls: BTreeMap<String, u64>,
+    /// Reads since the last write, by subject, while `stale_reads` is set.
+    pub(crate) reads: BTreeMap<String, u32>,
     pub(crate) log: Vec<Call>,
     /// Resources that CloudFormation has created and not deleted.
     pub(crate) resources: Vec<Resource>,

@@ -23,7 +23,7 @@ pub enum ExitCause {
     NewerData(String),
     /// Anything else; the text is etcd's last words.
     Failed(String),
-    /// A panic or an unexplained exit, which damaged data could cause; the text is its last log line.
+    /// A panic or an unexplained exit, which damaged data could cause; the text gives the cause.
     Crashed(String),
 }
 

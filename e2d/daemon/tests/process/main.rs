@@ -3,6 +3,7 @@
 mod auth;
 mod certificates;
 mod changes;
+mod checksums;
 mod clocks;
 mod conventions;
 mod damage;

@@ -40,6 +40,30 @@ fn each_failure_names_its_cause_and_a_rerun_recovers() -> Result<()> {
     finish(account)
 }
 
+#[test]
+fn up_tolerates_stale_reads_of_everything_that_it_creates() -> Result<()> {
+    let account = Account::start("provision-stale-reads", Machines::Idle)?;
+    account.cloud.configure(|conditions| conditions.stale_reads = 2);
+    // With a stale capacity of 0, it would take the cluster for paused and not wait for the API.
+    assert_error(&account.run(&["up", "--yes", "--timeout", "20s"])?, 75, &["ApiUnreachable", "3 of 3"]);
+    assert_eq!(capacities(&account)?, ["1"; 3]);
+    account.cloud.configure(|conditions| conditions.stale_reads = 0);
+    assert_up_to_date(&account)?;
+    finish(account)
+}
+
+#[test]
+fn a_failed_early_validation_names_the_resource() -> Result<()> {
+    let account = Account::start("provision-validation", Machines::Idle)?;
+    account.cloud.configure(|conditions| conditions.invalid_resource = Some("Bucket".into()));
+    let cause = "Bucket (AWS::S3::Bucket) at /Resources/Bucket: A resource with this name already exists.";
+    assert_error(&account.run(UP)?, 1, &["ChangeSetFailed", cause]);
+    let action = "cloudformation:DescribeEvents";
+    account.cloud.configure(|conditions| conditions.operator.denied_action = Some(action.into()));
+    assert_error(&account.run(UP)?, 1, &["ChangeSetFailed", "EarlyValidation", &format!("{action} was denied")]);
+    finish(account)
+}
+
 fn failed_creation(account: &Account) -> Result<()> {
     fail_resource(account, Some("BucketPolicy"));
     assert_error(&account.run(UP)?, 1, &["StackRolledBack", "BucketPolicy"]);
