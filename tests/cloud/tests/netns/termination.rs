@@ -34,13 +34,13 @@ fn sigkill_right_after_the_hook_loses_nothing() -> Result<()> {
     cluster.cloud.configure(|conditions| conditions.skip_os_shutdown = true);
     cluster.bootstrap()?;
     for count in [1, 2] {
-        cluster.check_epoch(1)?;
         let voters = cluster.wait_settled()?;
         cluster.cloud.replace(&voters[..count])?;
         wait_terminated_by_hook(&cluster, &voters[..count])?;
         cluster.check_nothing_lost()?;
+        cluster.check_epoch(1)?;
     }
-    cluster.allow_recovery().finish()
+    cluster.finish()
 }
 
 #[test]
