@@ -154,7 +154,7 @@ async fn retry<T, F: Future<Output = Result<T, AwsError>>>(send: impl Fn() -> F)
     loop {
         match (Box::pin(send()).await, delays.next()) {
             (Err(error), Some(delay)) if error.kind == ErrorKind::Throttled || error.is("InvalidKeyId") => {
-                tokio::time::sleep(delay).await
+                tokio::time::sleep(delay).await;
             }
             (result, _) => return result,
         }

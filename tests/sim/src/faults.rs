@@ -199,16 +199,18 @@ pub fn strike(sim: &mut Sim, fault: Fault) {
         }
         Fault::Order(h, will, tries) => order(sim, h, will, tries),
         Fault::Resize(request, retries) => crate::resize::submit(sim, request, retries),
-        Fault::GoBack(h) => {
-            let view = sim.hosts[h].process.as_ref().and_then(|process| process.world.store_view());
-            let archives: Vec<ArchiveId> =
-                view.into_iter().flat_map(|view| &view.archives).map(|seen| seen.id).collect();
-            if !archives.is_empty() {
-                let archive = archives[sim.rng.random_range(0..archives.len())];
-                sim.ledger.named.insert(archive);
-                order(sim, h, Will::Restore { archive, revision: None }, 3);
-            }
-        }
+        Fault::GoBack(h) => go_back(sim, h),
+    }
+}
+
+/// Requests a restore of a random snapshot.
+fn go_back(sim: &mut Sim, h: usize) {
+    let view = sim.hosts[h].process.as_ref().and_then(|process| process.world.store_view());
+    let archives: Vec<ArchiveId> = view.into_iter().flat_map(|view| &view.archives).map(|seen| seen.id).collect();
+    if !archives.is_empty() {
+        let archive = archives[sim.rng.random_range(0..archives.len())];
+        sim.ledger.named.insert(archive);
+        order(sim, h, Will::Restore { archive, revision: None }, 3);
     }
 }
 

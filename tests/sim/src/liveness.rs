@@ -13,8 +13,8 @@ use std::time::Duration;
 pub(crate) fn follow_duty(sim: &mut Sim, h: usize) {
     let Some(process) = &mut sim.hosts[h].process else { return };
     let mut duty = liveness::duty(&process.world);
-    if sim.setup.mutant == Some(Mutant::MembersNeverAnswer) {
-        duty.iter_mut().for_each(|duty| duty.answers = false);
+    if let Some(duty) = duty.as_mut().filter(|_| sim.setup.mutant == Some(Mutant::MembersNeverAnswer)) {
+        duty.answers = false;
     }
     if duty != process.duty {
         process.duty = duty;

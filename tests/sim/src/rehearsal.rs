@@ -25,7 +25,8 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
     match sim.setup.seed % 4 {
         0 => {}
         1 => {
-            drawn.extend([(at.saturating_sub(Duration::from_secs(10)), Fault::Idle(true)), (later, Fault::Idle(false))])
+            drawn
+                .extend([(at.saturating_sub(Duration::from_secs(10)), Fault::Idle(true)), (later, Fault::Idle(false))]);
         }
         2 => drawn.extend([store(at, Access::Down), store(later, Access::Open)].concat()),
         // The answer still counts during a later outage.

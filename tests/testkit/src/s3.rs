@@ -147,15 +147,13 @@ impl S3Server {
 /// binds it, or answer in place of a server that was killed.
 fn address(machine: Option<&Namespace>) -> Result<SocketAddr> {
     static SERIAL: AtomicU8 = AtomicU8::new(0);
-    match machine {
-        Some(machine) => Ok((machine.address(), PORT).into()),
-        None => {
-            let [.., high, low] = std::process::id().to_be_bytes();
-            // Test nodes use 127.128.0.0/9.
-            let ip = Ipv4Addr::new(127, 64 + SERIAL.fetch_add(1, Ordering::Relaxed) % 63, high, low);
-            Ok(TcpListener::bind((ip, 0))?.local_addr()?)
-        }
+    if let Some(machine) = machine {
+        return Ok((machine.address(), PORT).into());
     }
+    let [.., high, low] = std::process::id().to_be_bytes();
+    // Test nodes use 127.128.0.0/9.
+    let ip = Ipv4Addr::new(127, 64 + SERIAL.fetch_add(1, Ordering::Relaxed) % 63, high, low);
+    Ok(TcpListener::bind((ip, 0))?.local_addr()?)
 }
 
 /// Asks for something without a signature.

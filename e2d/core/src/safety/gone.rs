@@ -86,9 +86,9 @@ pub(crate) fn is_gone_without_address(world: &World, member: &Recorded) -> bool 
         && stands_here(world, &member.peer_url, Some(member))
         && is_same_machine(&me.machine, me.instance.as_ref());
     let mut others = standing_at(world, &member.peer_url, Some(member)).filter(|(other, _)| *other != node);
-    let is_there =
+    let shares_machine =
         |peer: &Peer| peer.word.as_ref().is_some_and(|word| is_same_machine(&word.machine, word.instance.as_ref()));
-    is_retired || is_terminated || is_here || others.any(|(_, peer)| is_there(peer))
+    is_retired || is_terminated || is_here || others.any(|(_, peer)| shares_machine(peer))
 }
 
 /// Whether the cloud says that a silent disk's machine is gone. One that was mounted may outlive it, and be on its way to another.

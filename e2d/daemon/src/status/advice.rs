@@ -106,6 +106,14 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
         Reason::DefragWasSlow { .. } => {
             one("run `e2d defrag` when clients can tolerate each member being unavailable for that long")
         }
+        Reason::Held(_) => one("run `e2d release` to re-enable automatic actions"),
+        _ => competing_histories(world, reason),
+    }
+}
+
+/// Advises on the waits in which an operator has to choose between two clusters or two histories.
+fn competing_histories(world: &World, reason: &Reason) -> Vec<String> {
+    match reason {
         Reason::ClusterAlive { .. } => {
             let unreachable = world.lineage().into_iter().flat_map(|lineage| &lineage.members).filter(|member| {
                 member.node != world.node() && !world.visible().any(|(node, _)| Some(node) == member.node)
@@ -138,7 +146,6 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             let disk = format!("to keep the surviving disk: `e2d restore {snapshot} --cluster --yes`");
             backups.into_iter().chain([disk]).collect()
         }
-        Reason::Held(_) => one("run `e2d release` to re-enable automatic actions"),
         _ => Vec::new(),
     }
 }
