@@ -44,7 +44,7 @@ pub fn fellows(world: &World, place: &Place) -> Fellows {
     let recorded = lineage.filter(|lineage| listed.is_empty() || lineage.version() > world.recall.listed);
     let members = recorded.map_or(listed, |lineage| &lineage.members);
     let listed: Vec<&Recorded> = members.iter().filter(|member| !member.learner).collect();
-    let nodes: Vec<NodeId> = listed.iter().filter_map(|member| member.node).collect();
+    let mut nodes: Vec<NodeId> = listed.iter().filter_map(|member| member.node).collect();
     if members.is_empty() {
         // A newly adopted cluster has at least this member. Otherwise assume the configured size.
         let voters = if is_unrecorded(place) { 1 } else { world.size() };
@@ -53,6 +53,12 @@ pub fn fellows(world: &World, place: &Place) -> Fellows {
     let voters = listed.len().max(1) + usize::from(joins);
     // Members without e2d cannot answer, and must not block an adoption.
     let others = nodes.iter().filter(|node| Some(**node) != world.node()).count();
+    // A member may have got its e2d after the list was made. Its answer counts, but is not required.
+    for member in listed.iter().filter(|member| member.node.is_none()) {
+        let is_member = |theirs: Place| (theirs.cluster, theirs.member) == (place.cluster, member.member);
+        let reported = world.words().find(|(node, word)| word.place.is_some_and(is_member) && !nodes.contains(node));
+        nodes.extend(reported.map(|(node, _)| node));
+    }
     Fellows { nodes, voters, needed: quorum::majority(voters).min(1 + others) }
 }
 
