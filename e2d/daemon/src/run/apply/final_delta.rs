@@ -12,6 +12,7 @@ use e2d_backup::keys::{KeyError, Keys};
 use e2d_backup::segment::{self, End, Joint, Segment, SegmentError, Stream, WriteError, Writer};
 use e2d_backup::store::{Disposition, Store};
 use e2d_core::id::{Nonce, Revision};
+use e2d_core::memory::Phase;
 use e2d_core::observe::World;
 use e2d_core::plan::changes;
 use e2d_support::error::chain;
@@ -43,6 +44,10 @@ impl Executor {
             database: self.context.data_dir.join("member/snap/db"),
             delta_bytes: self.context.config.snapshots.delta_bytes,
         };
+        // A learner can be stopped before etcd has created its database.
+        if world.state.phase == Phase::Joining && !flush.database.exists() {
+            return true;
+        }
         let outcome = flush.run().await;
         match &outcome {
             Ok(Some(through)) => tracing::info!(%through, "final delta uploaded"),
