@@ -17,6 +17,8 @@ const GRACE: Duration = Duration::from_mins(4);
 const WAITS_FOR: Duration = Duration::from_mins(3);
 /// How long a fault may distort what nodes know of each other.
 const SETTLE: Duration = Duration::from_secs(15);
+/// How long a member's failure may go unnoticed (S4).
+const UNNOTICED: Duration = Duration::from_secs(5);
 
 /// Terminates up to `most` of the first hosts, within the time that polling IMDS takes.
 pub(crate) fn notices(sim: &mut Sim, at: Duration, most: usize) -> Drawn {
@@ -38,6 +40,10 @@ pub(crate) fn follow(sim: &mut Sim, h: usize) {
     if !waits && !std::mem::replace(&mut world.stopping, true) {
         sim.note(|| format!("host{h} stops for its termination"));
         check_quorum(sim, h);
+        let now = sim.queue.now();
+        if now.since(sim.hosts[h].etcd_changed) < UNNOTICED {
+            sim.ledger.left_after_failure = Some(sim.hosts[h].etcd_changed);
+        }
     }
 }
 
@@ -68,6 +74,7 @@ fn check_quorum(sim: &mut Sim, h: usize) {
     let is_calm = sim.network.is_whole()
         && now.since(sim.network.changed) >= SETTLE
         && hosts.len() + sim.hosts.iter().filter(|host| host.is_terminated).count() >= voters.len()
+        && sim.ledger.left_after_failure.is_none_or(|failed| now.since(failed) >= UNNOTICED)
         && is_steady(&sim.hosts[h])
         && hosts.iter().all(|host| has_left(host) || is_steady(host));
     let remaining = hosts.iter().filter(|host| !has_left(host)).count();

@@ -29,6 +29,17 @@ pub fn lost(sim: &mut Sim) {
     }
 }
 
+/// Exempts earlier clusters when `cluster` bootstraps without a store while all their disks are unreachable (S2).
+pub(crate) fn replaced_unseen(sim: &mut Sim, cluster: ClusterId) {
+    let ledger = &mut sim.ledger;
+    let earlier: Vec<ClusterId> = ledger.acked.keys().copied().filter(|other| *other != cluster).collect();
+    for other in earlier {
+        ledger.acked.remove(&other);
+        ledger.forgiven.insert(other);
+        ledger.revision = Revision(0);
+    }
+}
+
 /// Forgets the writes that a majority of the disks of a cluster may lack.
 fn forgive(sim: &mut Sim, cluster: ClusterId) {
     let Some(newest) = crate::ledger::newest(sim, cluster) else { return };

@@ -28,6 +28,8 @@ pub fn begins(sim: &mut Sim, h: usize, launch: &Launch) {
         sim.breach("S2", &format!("host{h} starts an empty etcd in restored cluster {cluster}"));
     } else if has_lived(sim, cluster, launch.place.claim) && (sim.setup.has_store || is_in_sight(sim, h, cluster)) {
         sim.breach("S2", &format!("host{h} starts an empty etcd although another cluster has served"));
+    } else if has_lived(sim, cluster, launch.place.claim) {
+        crate::faults::forgive::replaced_unseen(sim, cluster);
     }
 }
 
