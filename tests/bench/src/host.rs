@@ -37,14 +37,13 @@ impl Host {
         let cores = std::thread::available_parallelism()?;
         let load = fs_err::read_to_string("/proc/loadavg")?;
         let version = says(Command::new(programs.e2d.as_str()).arg("version"))?;
-        let commit = says(Command::new("git").args(["describe", "--always", "--dirty"])).unwrap_or_default();
         Ok(Self {
             processor: format!("{}, {cores} cores", model.trim_start_matches([' ', '\t', ':'])),
             memory_mb: memory_kb(&fs_err::read_to_string("/proc/meminfo")?, "MemTotal").unwrap_or(0) / 1024,
             kernel: rustix::system::uname().release().to_string_lossy().into_owned(),
             sync_ms: sync_ms()?,
             load: load.split(' ').next().and_then(|load| load.parse().ok()).unwrap_or(0.0),
-            e2d: format!("{} {}", first_line(&version), first_line(&commit)).trim().to_owned(),
+            e2d: first_line(&version).to_owned(),
             etcd: first_line(&says(Command::new(programs.etcd.join("etcd")).arg("--version"))?).to_owned(),
         })
     }
