@@ -398,13 +398,13 @@ fn the_interview_asks_the_voters_of_the_newest_list() {
 #[test]
 fn an_adopted_member_without_a_recorded_node_counts_once_it_reports() {
     let mut lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
-    let word = member_word(&lineage, 3);
+    let report = member_word(&lineage, 3);
     lineage.members[2].node = None;
     let mut world = worlds::settled(&lineage, Phase::Member);
     world.peers.clear();
     let place = world.state.place.unwrap();
     assert_eq!(interview::fellows(&world, &place), Fellows { nodes: vec![node(1), node(2)], voters: 3, needed: 2 });
-    worlds::meet(&mut world, 3, word, std::time::Duration::from_mins(1));
+    worlds::meet(&mut world, 3, report, std::time::Duration::from_mins(1));
     assert_eq!(interview::fellows(&world, &place).nodes, [1, 2, 3].map(node));
 }
 
