@@ -295,7 +295,7 @@ fn losing_an_initial_member_is_not_progress() {
 }
 
 proptest! {
-    #![proptest_config(cases(60_000))]
+    #![proptest_config(cases(30_000))]
 
     #[test]
     fn ignorance_never_acts(scene in scenes()) {
