@@ -127,7 +127,12 @@ pub fn delay(world: &World) -> Option<Delay> {
     if let Some((node, _)) = world.words().find(is_earlier) {
         return Some(Delay::Turn(node));
     }
-    let remaining = health::other_voters(world, |word| word.departure != Departure::Stopping);
+    // A member that was just removed still serves, and is still in the saved member list.
+    let is_listed = |word: &Word| {
+        let id = word.place.map(|place| place.member);
+        world.members().is_none_or(|members| members.iter().any(|member| Some(member.id) == id))
+    };
+    let remaining = health::other_voters(world, |word| word.departure != Departure::Stopping && is_listed(word));
     // Without a successor the cluster may never return to full strength, so a quorum is enough.
     let strength = health::full_strength(world);
     let may_stop = if has_successor { remaining + 1 >= strength } else { quorum::reached(remaining, strength) };

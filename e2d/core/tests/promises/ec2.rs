@@ -150,6 +150,17 @@ fn terminating_members_take_turns_while_a_voter_stays() {
 }
 
 #[test]
+fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
+    assert_eq!(lifecycle::delay(&world), None);
+    world.etcd.members.as_mut().unwrap().value.pop();
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+}
+
+#[test]
 fn a_spare_is_ready_only_while_all_voters_are_healthy() {
     let live = live();
     let mut world = worlds::quiet(3, true);
