@@ -34,7 +34,7 @@ pub enum Readiness {
     Ready,
 }
 
-/// Why a terminating member still serves.
+/// Why a terminating member does not stop yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delay {
     /// Deltas cannot be stored before the epoch has a snapshot.
@@ -97,28 +97,41 @@ pub fn unhealthy_instances(world: &World) -> Vec<&str> {
     health::voters(world).filter(|_| is_spare).filter(is_down).filter_map(|member| member.instance.as_deref()).collect()
 }
 
-/// Returns why this node should keep serving despite its termination notice; `None` if it should stop now.
+/// Returns why this node should keep running despite its termination notice; `None` if it should stop now.
 #[must_use]
 pub fn delay(world: &World) -> Option<Delay> {
     let notice = world.terminating.filter(|notice| world.now.since(notice.at) < notice.value)?;
-    if !is_serving_voter(world) {
+    let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
+    let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
+    // Quorum can also depend on a voter whose etcd is restarting or cut off.
+    let may_serve_again = is_live && world.state.phase == Phase::Member && world.node().is_some_and(is_voter);
+    if !is_serving_voter(world) && !may_serve_again {
         return None;
     }
     let elapsed = world.now.since(notice.at);
     if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_WITHIN {
         return Some(Delay::FirstSnapshot);
     }
-    let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
     let has_successor = world.words().any(|(node, word)| {
         word.departure == Departure::Staying && !is_voter(node) && !roster::is_drained(world, node, &word.former)
     });
-    let has_survivor = health::other_voters(world, |word| word.departure == Departure::Staying) > 0;
     // When the group scales to zero, no voter stays and there is no quorum to keep.
-    let gives_up = !has_successor && (!has_survivor || elapsed >= REPLACEMENT_WITHIN);
-    if gives_up || health::full_strength(world) == 1 {
+    let has_survivor = departures(world).any(|departure| departure == Departure::Staying);
+    let waits_for_survivor = has_survivor && elapsed < REPLACEMENT_WITHIN;
+    let has_reason_to_wait = if world.serves() {
+        has_successor || waits_for_survivor
+    } else {
+        // A voter that is restarting or partitioned needs this one to regain quorum.
+        let others = departures(world).filter(|departure| *departure != Departure::Stopping).count();
+        waits_for_survivor && quorum::reached(others + 1, health::voters(world).count())
+    };
+    if !has_reason_to_wait || health::full_strength(world) == 1 {
         return None;
     }
-    if elapsed < ANNOUNCE_FOR {
+    // A voter that has just reconnected still has its state from before the partition here, and vice versa.
+    let has_just_changed =
+        world.visible().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_FOR);
+    if elapsed < ANNOUNCE_FOR || has_just_changed {
         return Some(Delay::Announcing);
     }
     let is_earlier = |(node, word): &(NodeId, &Word)| {
@@ -143,6 +156,15 @@ pub fn delay(world: &World) -> Option<Delay> {
 #[must_use]
 pub fn lacks_snapshot(world: &World) -> bool {
     world.policy.has_store && world.policy.records_changes && is_serving_voter(world) && deltas::rest(world).is_none()
+}
+
+/// Lists what each other voter last announced. One that is down or unreachable may return, and so counts as staying
+/// unless it announced its termination (S20).
+fn departures(world: &World) -> impl Iterator<Item = Departure> {
+    health::voters(world).filter(|member| member.node != world.node()).map(|member| {
+        let state = member.node.and_then(|node| world.peers.get(&node)?.word.as_ref());
+        state.map_or(Departure::Staying, |state| state.departure)
+    })
 }
 
 fn is_serving_voter(world: &World) -> bool {

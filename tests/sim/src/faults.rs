@@ -110,6 +110,9 @@ pub enum Fault {
 pub fn strike(sim: &mut Sim, fault: Fault) {
     sim.note(|| format!("-- {fault:?}"));
     let now = sim.queue.now();
+    if crate::termination::is_failure(sim, &fault) {
+        sim.ledger.last_failure = Some(now);
+    }
     match fault {
         Fault::KillE2d(h) => sim.kill_e2d(h),
         Fault::StartE2d(h) => sim.start_e2d(h),

@@ -83,8 +83,8 @@ pub struct Ledger {
     pub restores: u64,
     /// How many members were removed.
     pub evictions: u64,
-    /// When a terminating host last left with a failed etcd.
-    pub left_after_failure: Option<e2d_core::time::Moment>,
+    /// When a process, host or link last failed.
+    pub last_failure: Option<e2d_core::time::Moment>,
     /// The requested sizes and drains.
     pub layouts: crate::invariants::resized::Layouts,
 }

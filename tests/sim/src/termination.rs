@@ -3,10 +3,12 @@
 use crate::faults::Fault;
 use crate::faults::schedule::Drawn;
 use crate::host::Host;
+use crate::ledger;
 use crate::mutants::Mutant;
 use crate::sim::{Event, Sim};
 use e2d_core::lifecycle::{self, Delay};
-use e2d_core::observe::Seen;
+use e2d_core::lineage::LineageState;
+use e2d_core::observe::{Gate, Seen};
 use e2d_core::quorum;
 use rand::RngExt;
 use std::time::Duration;
@@ -15,9 +17,7 @@ use std::time::Duration;
 const GRACE: Duration = Duration::from_mins(4);
 /// How long a member without a successor waits for quorum's sake (S4).
 const WAITS_FOR: Duration = Duration::from_mins(3);
-/// How long a fault may distort what nodes know of each other.
-const SETTLE: Duration = Duration::from_secs(15);
-/// How long a member's failure may go unnoticed (S4).
+/// How long the failure of a member or a link may go unnoticed (S4).
 const UNNOTICED: Duration = Duration::from_secs(5);
 
 /// Terminates up to `most` of the first hosts, within the time that polling IMDS takes.
@@ -40,10 +40,6 @@ pub(crate) fn follow(sim: &mut Sim, h: usize) {
     if !waits && !std::mem::replace(&mut world.stopping, true) {
         sim.note(|| format!("host{h} stops for its termination"));
         check_quorum(sim, h);
-        let now = sim.queue.now();
-        if now.since(sim.hosts[h].etcd_changed) < UNNOTICED {
-            sim.ledger.left_after_failure = Some(sim.hosts[h].etcd_changed);
-        }
     }
 }
 
@@ -57,30 +53,54 @@ pub(crate) fn drained(sim: &mut Sim, h: usize) {
     }
 }
 
-/// S4: terminations alone never take the quorum from a voter that stays. Not checked: terminations during other faults
-/// of the network or the hosts, which can hide a notice or the voter.
+/// S4: while a voter stays, a terminating member does not stop if the others cannot form a quorum without it, now or
+/// after their faults end.
 fn check_quorum(sim: &mut Sim, h: usize) {
-    let now = sim.queue.now();
-    let Some(voters) = sim.serving(h).map(crate::raft::Applied::voters) else { return };
-    let is_voter = |host: &&Host| host.volume.data.as_ref().is_some_and(|disk| voters.contains(&disk.member));
-    let has_left =
-        |host: &Host| host.terminating.is_some() && host.process.as_ref().is_some_and(|process| process.world.stopping);
-    let is_steady = |host: &Host| {
-        let uptime = host.process.as_ref().map(|process| process.world.now.since(process.world.listening_since));
-        let changed = host.changed.max(host.etcd_changed);
-        host.runs() && host.etcd.is_some() && now.since(changed) >= SETTLE && uptime.is_some_and(|up| up >= SETTLE)
+    let (now, own) = (sim.queue.now(), &sim.hosts[h]);
+    let Some(cluster) = own.volume.data.as_ref().map(|disk| disk.cluster) else { return };
+    let Some(voters) = ledger::newest(sim, cluster).map(|disk| disk.applied.voters()) else { return };
+    let is_voter = |other: &usize| {
+        let disk = sim.hosts[*other].volume.data.as_ref().filter(|_| !sim.hosts[*other].gone);
+        disk.is_some_and(|disk| disk.cluster == cluster && voters.contains(&disk.member))
     };
-    let hosts: Vec<&Host> = sim.hosts.iter().filter(is_voter).collect();
-    let is_calm = sim.network.is_whole()
-        && now.since(sim.network.changed) >= SETTLE
-        && hosts.len() + sim.hosts.iter().filter(|host| host.is_terminated).count() >= voters.len()
-        && sim.ledger.left_after_failure.is_none_or(|failed| now.since(failed) >= UNNOTICED)
-        && is_steady(&sim.hosts[h])
-        && hosts.iter().all(|host| has_left(host) || is_steady(host));
-    let remaining = hosts.iter().filter(|host| !has_left(host)).count();
-    let has_survivor = hosts.iter().any(|host| host.terminating.is_none());
-    let is_early = sim.hosts[h].terminating.is_some_and(|at| now.since(at) < WAITS_FOR);
-    if is_calm && has_survivor && is_early && !quorum::reached(remaining, voters.len()) {
-        sim.breach("S4", &format!("host{h} stops for its termination, leaving {remaining} of {} voters", voters.len()));
+    let others: Vec<usize> = (0..sim.hosts.len()).filter(|other| *other != h).filter(is_voter).collect();
+    let has_survivor = others.iter().any(|other| sim.hosts[*other].terminating.is_none());
+    let is_early = own.terminating.is_some_and(|at| now.since(at) < WAITS_FOR);
+    let is_open = own.etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
+    // An epoch that is being paused, recovered or restored has no quorum to keep.
+    let lineage = own.process.as_ref().and_then(|process| process.world.lineage());
+    let is_live = lineage.is_none_or(|lineage| lineage.state == LineageState::Live);
+    if !is_voter(&h) || !is_open || !is_live || !has_survivor || !is_early || has_recent_failure(sim) {
+        return;
     }
+    let intact: Vec<usize> = others.into_iter().filter(|other| !has_left(&sim.hosts[*other])).collect();
+    let is_connected = |other: &&usize| sim.leader_for(**other).is_some();
+    let connected = sim.leader_for(h).map(|_| intact.iter().filter(is_connected).count());
+    let is_decisive = |rest: &usize| quorum::reached(rest + 1, voters.len()) && !quorum::reached(*rest, voters.len());
+    if let Some(rest) = connected.into_iter().chain([intact.len()]).find(is_decisive) {
+        sim.breach("S4", &format!("host{h} stops for its termination, leaving {rest} of {} voters", voters.len()));
+    }
+}
+
+fn has_left(host: &Host) -> bool {
+    host.terminating.is_some() && host.process.as_ref().is_some_and(|process| process.world.stopping)
+}
+
+/// Returns whether the fault takes down a process, a host or a link that still worked.
+pub(crate) fn is_failure(sim: &Sim, fault: &Fault) -> bool {
+    use Fault as F;
+    match *fault {
+        F::KillE2d(h) | F::StopE2d(h) | F::KillEtcd(h) | F::Damage(h) | F::Freeze(h) | F::PowerOff(h) => {
+            sim.hosts[h].up
+        }
+        F::Wipe(h) | F::Replace(h) | F::Gone(h) | F::SetBack(h) | F::Clone(_, h) => !sim.hosts[h].is_terminated,
+        F::Cut(..) | F::BlockGossip(_) | F::BlockRaft(_) => true,
+        F::FreezeLeader(_) | F::DeafLeader | F::MuteLeader | F::StrandLeader(_) => true,
+        _ => false,
+    }
+}
+
+/// Returns whether S4's exception for unnoticed failures applies.
+fn has_recent_failure(sim: &Sim) -> bool {
+    sim.ledger.last_failure.is_some_and(|at| sim.queue.now().since(at) < UNNOTICED)
 }

@@ -1,5 +1,6 @@
 //! Regression seeds and determinism.
 
+use e2d_sim::faults::stories::Story;
 use e2d_sim::invariants::comes_back::End;
 use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
@@ -21,5 +22,14 @@ fn seeds_that_once_failed_pass() {
         let seed = seed.parse().unwrap_or_else(|_| panic!("{line:?} does not begin with a seed"));
         let end = run_setup(Setup::new(seed, None), false).end;
         assert!(!matches!(end, End::Broken(_)), "seed {seed} ({}): {end:?}", lesson.trim());
+    }
+}
+
+/// Terminations during a partition that heals (130, 467), a Raft-only partition (197, 334) and an etcd restart (463).
+#[test]
+fn terminations_during_another_fault_keep_quorum() {
+    for seed in [130, 197, 334, 463, 467] {
+        let end = run_setup(Story::Terminations.stage(Setup::new(seed, None)), false).end;
+        assert!(!matches!(end, End::Broken(_)), "seed {seed}: {end:?}");
     }
 }

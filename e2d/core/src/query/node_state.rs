@@ -10,6 +10,9 @@ use crate::query::{membership, store};
 use crate::word::{DataFault, Departure, EtcdWord, Known, Log, Past, Progress, StoreWord, Word};
 use std::time::Duration;
 
+/// The maximum age of the last linearizable read while a peer waits to terminate: two idle polling intervals.
+const READ_AGE_DURING_TERMINATION: Duration = Duration::from_secs(4);
+
 /// Returns the node state to publish.
 #[must_use]
 pub fn word(world: &World) -> Word {
@@ -47,7 +50,7 @@ pub fn word(world: &World) -> Word {
             index: status.index,
             revision: status.revision,
             leads: world.leads(),
-            serves: world.serves(),
+            serves: reports_serving(world),
         }),
         hash: world.etcd.hash,
         restored_bytes: world.restored_bytes,
@@ -71,6 +74,12 @@ pub fn word(world: &World) -> Word {
         crashing: world.crashes.exits > 0 || world.crashes.hangs > 0,
         data_fault: data_fault(world),
     }
+}
+
+/// A terminating peer stops on the strength of this answer, so it must notice a Raft partition sooner than usual (S4).
+fn reports_serving(world: &World) -> bool {
+    let is_recent = world.etcd.read_at.is_some_and(|at| world.now.since(at) <= READ_AGE_DURING_TERMINATION);
+    world.serves() && (is_recent || world.words().all(|(_, word)| word.departure != Departure::Queued))
 }
 
 fn data_fault(world: &World) -> DataFault {

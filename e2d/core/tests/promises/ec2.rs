@@ -150,6 +150,48 @@ fn terminating_members_take_turns_while_a_voter_stays() {
 }
 
 #[test]
+fn a_terminating_voter_waits_for_a_voter_that_is_down() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
+    meet(&mut world, 2, Word { departure: Departure::Stopping, ..member_word(&live, 2) }, MINUTE);
+    world.peers.get_mut(&node(3)).unwrap().alive = false;
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement));
+    world.etcd.read_at = None;
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Replacement), "node 3 cannot regain quorum alone");
+    let overdue = World { terminating: Some(Seen { value: MINUTE * 10, at: ago(180) }), ..world.clone() };
+    assert_eq!(lifecycle::delay(&overdue), None);
+    meet(&mut world, 3, Word { departure: Departure::Stopping, ..member_word(&live, 3) }, MINUTE);
+    world.peers.get_mut(&node(3)).unwrap().alive = false;
+    assert_eq!(lifecycle::delay(&world), None, "both have left permanently");
+}
+
+#[test]
+fn a_terminating_voter_waits_for_news_from_a_voter_that_has_just_reconnected() {
+    let live = live();
+    let mut world = leader(&live);
+    see_store(&mut world, Some(&live), vec![archive(&live, 70, node(1), true)]);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(3) });
+    world.peers.get_mut(&node(3)).unwrap().steady_since = ago(1);
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Announcing));
+    world.peers.get_mut(&node(3)).unwrap().steady_since = ago(2);
+    assert_eq!(lifecycle::delay(&world), None);
+}
+
+#[test]
+fn a_voter_reports_failing_reads_sooner_while_a_peer_waits_to_terminate() {
+    let live = live();
+    let mut world = leader(&live);
+    world.etcd.read_at = Some(ago(5));
+    assert!(plan::plan(&world).word.serves());
+    meet(&mut world, 2, Word { departure: Departure::Queued, ..member_word(&live, 2) }, MINUTE);
+    assert!(!plan::plan(&world).word.serves());
+    world.etcd.read_at = Some(ago(3));
+    assert!(plan::plan(&world).word.serves());
+}
+
+#[test]
 fn a_terminating_voter_does_not_count_on_a_member_that_was_just_removed() {
     let live = live();
     let mut world = leader(&live);

@@ -62,7 +62,7 @@ pub enum Story {
     Survivor,
     /// A restore is rehearsed in a duplicate network: see [`crate::rehearsal`].
     Rehearsal,
-    /// Several members, but not all, get a termination notice at once, and there is no spare.
+    /// Several members, but not all, get a termination notice at once, with no spare and often during another fault.
     Terminations,
     /// A single node's disk image from before a restore starts while the store is down.
     OldImage,
@@ -168,7 +168,14 @@ impl Story {
             Self::Rehearsal => crate::rehearsal::faults(sim),
             Self::Terminations => {
                 let at = about(sim, 35);
-                crate::termination::notices(sim, at, sim.setup.size - 1)
+                let mut drawn = crate::termination::notices(sim, at, sim.setup.size - 1);
+                if !sim.setup.seed.is_multiple_of(4) {
+                    let at = at.saturating_sub(Duration::from_secs(20)) + sim.millis(0, 25_000);
+                    let (short, long) = (at + sim.millis(500, 30_000), at + sim.millis(5_000, 60_000));
+                    let h = sim.rng.random_range(0..sim.setup.size);
+                    drawn.extend(super::schedule::draw(sim, h, super::schedule::Span { at, short, long }));
+                }
+                drawn
             }
             Self::OldImage => old_image(sim),
             Self::Ec2 => crate::ec2::faults(sim),
