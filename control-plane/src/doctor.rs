@@ -1,4 +1,4 @@
-//! Read-only checks of a deployed cluster. `docs/aws-verification.md` maps them to what emulators cannot confirm.
+//! Read-only checks of a deployed cluster. `docs/kubernetes/verify-your-account.md` maps them to what emulators cannot confirm.
 
 mod account;
 mod check;

@@ -70,7 +70,7 @@ fn classify_stack(error: &StackError) -> Code {
 }
 
 fn classify_aws(error: &AwsError) -> (Code, Exit, String) {
-    let allow = format!("allow {} for your IAM identity (see docs/control-plane-aws.md)", error.action);
+    let allow = format!("allow {} for your IAM identity (see docs/kubernetes/create-cluster.md)", error.action);
     let (code, exit, remedy) = match error.kind {
         ErrorKind::MissingCredentials => {
             (Code::AwsCredentialsMissing, Exit::BadConfiguration, "set AWS_PROFILE or run `aws configure`")

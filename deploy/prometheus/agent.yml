@@ -1,4 +1,4 @@
-# For a Prometheus agent on each node, where e2d listens on loopback. See docs/monitoring.md.
+# For a Prometheus agent on each node, where e2d listens on loopback. See docs/e2d/monitoring.md.
 # Replace CLUSTER, NODE and the URL.
 global:
   scrape_interval: 15s

@@ -1,4 +1,4 @@
-# Alert rules for e2d. Every target needs a `cluster` label. See docs/monitoring.md.
+# Alert rules for e2d. Every target needs a `cluster` label. See docs/e2d/monitoring.md.
 groups:
   - name: e2d
     rules:

@@ -1,4 +1,4 @@
-# Scrapes e2d and etcd over mutual TLS. See docs/monitoring.md. Paths are relative to this file.
+# Scrapes e2d and etcd over mutual TLS. See docs/e2d/monitoring.md. Paths are relative to this file.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -47,7 +47,7 @@ for line in Type=notify KillMode=process 'RestartPreventExitStatus=2 78' Timeout
 done
 
 # By default `systemctl kill` signals the whole unit, and SIGHUP terminates etcd.
-documents='e2d.service README.md ../../docs/certificates.md ../../README.md ../../SECURITY.md ../../CHANGELOG.md'
+documents='e2d.service README.md ../../docs/e2d/certificates.md ../../README.md ../../SECURITY.md ../../CHANGELOG.md'
 if grep -nE 'kill .*(HUP|-s *1\b)' $documents | grep -v -e --kill-whom=main; then
     echo 'SIGHUP must go to e2d only; add --kill-whom=main' >&2
     exit 1

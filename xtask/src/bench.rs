@@ -12,7 +12,7 @@ use clap::ValueEnum;
 use std::process::ExitCode;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// A benchmark: its number in `docs/benchmarks.md`.
+/// A benchmark: its number in `docs/reference/benchmarks.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Benchmark {
     #[value(name = "T1")]
@@ -85,7 +85,7 @@ pub(crate) fn run(
     arguments.extend(runs.map(|runs| format!("--runs={runs}")));
     arguments.extend(previous.map(|path| format!("--previous={path}")));
     if record {
-        arguments.push(format!("--record={}", workspace.root.join("docs/benchmarks")));
+        arguments.push(format!("--record={}", workspace.root.join("docs/reference/benchmarks")));
     }
     let mut command = tokio::process::Command::new(workspace.target.join("release/e2d-bench"));
     command.args(arguments).env("E2D_TEST_PARTS", workspace.parts()).current_dir(&workspace.root);

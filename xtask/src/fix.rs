@@ -11,7 +11,7 @@ use std::process::{Command, ExitCode};
 const GENERATED: [(&str, [&str; 3]); 7] = [
     ("docs/reference/configuration.md", ["e2d", "generate", "reference"]),
     ("docs/reference/e2d.toml", ["e2d", "generate", "config"]),
-    ("docs/metrics.md", ["e2d", "generate", "metrics"]),
+    ("docs/reference/metrics.md", ["e2d", "generate", "metrics"]),
     ("docs/reference/e2d.md", ["e2d", "generate", "cli"]),
     ("docs/reference/control-plane.md", ["control-plane", "generate", "cli"]),
     ("docs/reference/clusters.md", ["control-plane", "config", "reference"]),

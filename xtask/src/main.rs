@@ -107,7 +107,7 @@ enum Verb {
     },
     /// Benchmarks real clusters against plain etcd; requires root.
     Bench {
-        /// Benchmarks to run, as numbered in docs/benchmarks.md [default: all].
+        /// Benchmarks to run, as numbered in docs/reference/benchmarks.md [default: all].
         #[arg(value_name = "NAME", default_value = "all", hide_default_value = true)]
         names: Vec<Benchmark>,
         /// Repetitions [default: depends on the benchmark].
@@ -116,7 +116,7 @@ enum Verb {
         /// The e2d binary of the previous release, which T13 compares this build with.
         #[arg(long, value_name = "PATH")]
         previous: Option<Utf8PathBuf>,
-        /// Writes docs/benchmarks.md and the raw samples beside it.
+        /// Writes docs/reference/benchmarks.md and the raw samples beside it.
         #[arg(long)]
         record: bool,
     },

@@ -63,7 +63,7 @@ fn every_addon_is_documented_and_has_an_off_switch() {
     let project = Project::new();
     for addon in serde_json::from_str::<Vec<Value>>(&project.run("list -o json", 0)[0]).unwrap() {
         let name = addon["name"].as_str().unwrap();
-        assert!(include_str!("../../../docs/addons.md").contains(&format!("| `{name}` |")), "{name}");
+        assert!(include_str!("../../../docs/kubernetes/addons.md").contains(&format!("| `{name}` |")), "{name}");
         let expected = (name != "helm-charts").then(|| name.to_owned());
         assert_eq!(addons(&project.only(name).render("--show-secrets")), expected.into_iter().collect());
     }

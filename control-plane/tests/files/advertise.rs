@@ -34,7 +34,7 @@ fn assert_check(config: &str, code: i32, expected: &str) {
 
 #[test]
 fn the_documented_example_is_valid_as_any_editor_saves_it() {
-    let (_, rest) = include_str!("../../../docs/service-dns.md").split_once("```yaml\n").unwrap();
+    let (_, rest) = include_str!("../../../docs/kubernetes/service-dns.md").split_once("```yaml\n").unwrap();
     let example = rest.split_once("```").unwrap().0.replace("/etc/control-plane/pool.key", "services/gossip.key");
     assert_check(&example, 0, "command every 5s");
     assert_eq!(check(&format!("\u{feff}{}", example.replace('\n', "\r\n"))), check(&example));

@@ -1,7 +1,7 @@
 //! Prometheus metrics: their definitions, their values and the text encoding.
 //!
 //! A scrape reads the [`Picture`] that the reconciler last published, so it never blocks on etcd or the backup store.
-//! `docs/metrics.md` is generated from the definitions. No name, label or value contains a secret (S19).
+//! `docs/reference/metrics.md` is generated from the definitions. No name, label or value contains a secret (S19).
 
 mod samples;
 mod table;

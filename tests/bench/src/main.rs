@@ -60,7 +60,7 @@ struct Arguments {
     record: Option<Utf8PathBuf>,
 }
 
-/// A benchmark, as numbered in `docs/benchmarks.md`.
+/// A benchmark, as numbered in `docs/reference/benchmarks.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum Name {
     #[value(name = "T1")]

@@ -1,4 +1,4 @@
-//! Generates `docs/benchmarks.md` from the recorded results.
+//! Generates `docs/reference/benchmarks.md` from the recorded results.
 
 use crate::record::{Record, Series, figures};
 use anyhow::Result;
@@ -14,7 +14,7 @@ Each benchmark runs real servers in network namespaces. Its baseline, measured i
 steps. A failed safety check invalidates the timings. p95 uses the nearest rank, so with fewer than 20 samples it is the maximum.
 
 Run one with `cargo xtask bench T1`, or all with `cargo xtask bench all`, as root on an idle machine. `--runs N` sets the repetitions, and
-`--record` updates this page. [Performance](performance.md) explains where the time goes, and why some goals are missed.
+`--record` updates this page. [Performance](../design/performance.md) explains where the time goes, and why some goals are missed.
 ";
 
 /// Writes the page `FOLDER.md` from the records in `folder`.

@@ -2,7 +2,7 @@
 //!
 //! [`Cloud`] is the driver and knows nothing about e2d: moto stores groups, launch templates, hooks and tags, versitygw
 //! stores objects, and a gateway in front of both adds the AWS rules that they lack. [`Cluster`] runs e2d on it, under a
-//! client that records every acknowledged write. See `docs/test-cloud.md`.
+//! client that records every acknowledged write. See `docs/design/test-cloud.md`.
 
 mod access;
 mod api;

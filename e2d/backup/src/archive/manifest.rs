@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 /// The only format that this version writes and reads.
 pub const FORMAT: u32 = 1;
-/// AES-256-GCM in frames: `docs/reference/archive-format.md`.
+/// AES-256-GCM in frames: `docs/reference/backup-format.md`.
 pub const SCHEME: &str = "aes-256-gcm-stream";
 /// The largest manifest that is read, in bytes. One that this version writes has less than 1 KiB.
 pub const MAX_MANIFEST_BYTES: usize = 64 * 1024;

@@ -1,7 +1,7 @@
 //! Relays admin calls to another node over gossip queries, which need neither TLS nor quorum.
 //!
 //! A call with `e2d-target` metadata runs on that node, at most once, with the original caller's role. See
-//! `docs/adr/0022-admin-relay.md`.
+//! `docs/design/adr/0022-admin-relay.md`.
 
 mod grpc;
 mod responder;

@@ -71,7 +71,7 @@ fn the_table_is_what_is_measured() {
 
 #[test]
 fn the_page_is_the_table() {
-    let committed = include_str!("../../../../docs/metrics.md");
+    let committed = include_str!("../../../../docs/reference/metrics.md");
     assert_eq!(committed, page(), "write it: cargo xtask fix");
 }
 

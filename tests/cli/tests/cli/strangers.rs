@@ -9,7 +9,7 @@ use std::fs;
 use std::process::Command;
 use std::sync::Arc;
 
-const REFERENCE: &str = include_str!("../../../../docs/reference/archive-format.md");
+const REFERENCE: &str = include_str!("../../../../docs/reference/backup-format.md");
 
 /// S15: the reader in the reference of the format, which shares nothing with e2d, reads an encrypted archive. It runs in the
 /// Python of moto, which has what it takes.

@@ -7,7 +7,7 @@ use e2d_tests_etcd::{Cluster, Setup, Store};
 use jiff::Timestamp;
 use std::time::Duration;
 
-const PAUSE: &str = include_str!("../../../../docs/pause-resume.md");
+const PAUSE: &str = include_str!("../../../../docs/e2d/pause-resume.md");
 const LOST: &str = include_str!("../../../../docs/runbooks/quorum-loss.md");
 const BACK: &str = include_str!("../../../../docs/runbooks/point-in-time-restore.md");
 

@@ -26,7 +26,7 @@ fn every_alert_has_a_runbook_a_test_and_documentation() -> Result<()> {
         let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
         let page = read(page)?.to_lowercase().replace(' ', "-");
         ensure!(anchor.is_empty() || page.contains(&format!("#-{anchor}\n")), "{name}: no heading for {link}");
-        for file in ["deploy/prometheus/e2d.rules.test.yml", "docs/monitoring.md"] {
+        for file in ["deploy/prometheus/e2d.rules.test.yml", "docs/e2d/monitoring.md"] {
             ensure!(read(file)?.contains(name), "{name} is missing from {file}");
         }
     }

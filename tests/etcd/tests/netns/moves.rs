@@ -7,7 +7,7 @@ use e2d_testkit::{EtcdVersion, blocks, wait_for};
 use e2d_tests_etcd::{Cluster, PATIENCE, Setup, Store, mode};
 use serde_json::Value;
 
-const OLD_CLUSTERS: &str = include_str!("../../../../docs/migration.md");
+const OLD_CLUSTERS: &str = include_str!("../../../../docs/e2d/migration.md");
 
 /// What the program before backed up, and what was in it.
 fn old(file: &str) -> String {

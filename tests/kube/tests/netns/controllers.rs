@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 const SOON: Duration = Duration::from_mins(1);
 const AWAY: Duration = Duration::from_secs(10);
 
-const GUIDE: &str = include_str!("../../../../docs/control-plane.md");
+const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 
 /// The guide's local control plane example works, and reports progress although standard error is a pipe.
 #[test]

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 const SOON: Duration = Duration::from_mins(1);
 const RUNBOOK: &str = include_str!("../../../../docs/runbooks/controller-does-not-boot.md");
-const GUIDE: &str = include_str!("../../../../docs/control-plane.md");
+const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 const DROP_IN: &str = "/etc/containerd/conf.d/cri.toml";
 const STEPS: [&str; 6] = ["secrets", "certificates", "files", "programs", "rights", "node"];
 pub(crate) const CLUSTERS: &str = "clusters: [{name: real, service_cidr: 10.96.0.0/16, api_port: 6443, fail_cgroup_v1: false, key_type: ecdsa, \

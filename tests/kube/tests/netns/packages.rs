@@ -5,7 +5,7 @@ use e2d_testkit::{Parts, blocks, wait_for};
 use e2d_tests_kube::Machine;
 use std::time::Duration;
 
-const GUIDE: &str = include_str!("../../../../docs/install.md");
+const GUIDE: &str = include_str!("../../../../docs/e2d/install.md");
 const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// A machine with etcd, and the output of `cargo xtask package` in `/root`.
@@ -30,7 +30,7 @@ fn shell(machine: &Machine, script: &str) -> Result<String> {
 /// Runs the block of the installation guide that contains `text`.
 fn follow_guide(machine: &Machine, text: &str) -> Result<String> {
     let block = blocks(GUIDE).into_iter().find(|block| block.contains(text));
-    shell(machine, block.with_context(|| format!("docs/install.md has no block with {text:?}"))?)
+    shell(machine, block.with_context(|| format!("docs/e2d/install.md has no block with {text:?}"))?)
 }
 
 /// The process IDs of e2d and etcd.

@@ -6,7 +6,7 @@ use e2d_tests_stack::{Account, CLUSTER, Machines};
 use tokio::signal::unix::{SignalKind, signal};
 
 fn main() -> anyhow::Result<()> {
-    anyhow::ensure!(std::env::args().len() == 1, "this command takes no arguments; see docs/test-cloud.md");
+    anyhow::ensure!(std::env::args().len() == 1, "this command takes no arguments; see docs/design/test-cloud.md");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (mut interrupt, mut terminate) = {
         let _context = runtime.enter();

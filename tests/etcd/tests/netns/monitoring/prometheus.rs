@@ -18,7 +18,7 @@ pub(super) struct Prometheus {
 }
 
 impl Prometheus {
-    /// Installs the `shipped` directory as `docs/monitoring.md` describes. Only the global intervals are shortened.
+    /// Installs the `shipped` directory as `docs/e2d/monitoring.md` describes. Only the global intervals are shortened.
     pub(super) fn start(cluster: &Cluster, shipped: &Utf8Path) -> Result<Self> {
         let directory = cluster.folder().join("prometheus");
         copy(shipped, &directory)?;
