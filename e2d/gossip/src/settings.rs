@@ -1,7 +1,7 @@
 //! Engine settings and the foca configuration derived from them.
 //!
 //! The defaults meet T3: with three nodes and no packet loss, all nodes detect a failure within 3 s at p95.
-//! `examples/detection.rs` measures this; results are in `docs/design/adr/0005-gossip-wire-and-keys.md`.
+//! `examples/detection.rs` measures this; results are in `docs/reference/benchmarks.md`.
 
 use crate::keys::{KeyError, Keyring};
 use e2d_core::id::{BootId, NodeId};

@@ -1,4 +1,4 @@
-//! Benchmarks of node and service DNS. `docs/kubernetes/service-dns.md` describes the method.
+//! Benchmarks of node and service DNS. `docs/reference/benchmarks.md` describes the method.
 #![expect(clippy::print_stdout, reason = "the results go to standard output")]
 
 mod api_server;
