@@ -3,7 +3,7 @@
 fn main() -> std::io::Result<()> {
     tonic_prost_build::configure()
         .type_attribute(".", "#[derive(serde::Serialize)]")
-        .type_attribute(".", "#[allow(missing_docs, clippy::struct_excessive_bools)]")
+        .type_attribute(".", "#[allow(clippy::struct_excessive_bools)]")
         .type_attribute(".e2d.admin.v1.ResizeReply", "#[derive(Eq)]")
         .compile_protos(&["proto/admin.proto"], &["proto"])
 }

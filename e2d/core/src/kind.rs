@@ -4,7 +4,6 @@ use crate::code::Code;
 
 /// The kind of an action.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[expect(missing_docs, reason = "each variant mirrors the action of the same name")]
 pub enum Kind {
     Identify,
     Remember,

@@ -76,7 +76,6 @@ use std::sync::Once;
 #[derive(Debug, Parser)]
 #[command(name = "e2d", version = e2d_terminal::version::text(), propagate_version = false, max_term_width = 100)]
 pub struct Cli {
-    #[expect(missing_docs, reason = "its help is in the table of keys")]
     #[arg(short = keys::VERBOSE.decl.short, long = keys::VERBOSE.decl.name, global = true, help = keys::VERBOSE.decl.help)]
     pub verbose: bool,
     /// The command to run.

@@ -18,7 +18,6 @@ use std::time::Duration;
     last, after transferring leadership. A member serves no requests while it is defragmented, which takes seconds \
     per gigabyte.\n\nExamples:\n  e2d defrag\n  e2d defrag 8e9e05c52164694d")]
 pub struct DefragArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Defragment only this member ID (hexadecimal)

@@ -22,7 +22,6 @@ pub struct DoctorArgs {
     /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
     pub output: Format,
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub run: RunArgs,
 }

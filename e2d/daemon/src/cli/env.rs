@@ -41,7 +41,6 @@ enum EnvError {
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Example:\n  eval \"$(e2d env)\" && etcdctl member list")]
 pub struct EnvArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Output format; `table` prints shell commands

@@ -20,7 +20,6 @@ struct NoAws;
 /// Arguments of `generate`.
 #[derive(Debug, Clone, Args)]
 pub struct GenerateArgs {
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(subcommand)]
     pub verb: GenerateVerb,
 }

@@ -16,7 +16,6 @@ use std::time::Duration;
     until the hold expires or `e2d release` ends it.\n\n\
     Example:\n  e2d hold --reason 'network maintenance' --for 2h")]
 pub struct HoldArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Reason for the hold, shown by `e2d status`
@@ -31,7 +30,6 @@ pub struct HoldArgs {
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Example:\n  e2d release")]
 pub struct ReleaseArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
 }

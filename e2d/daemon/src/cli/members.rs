@@ -17,7 +17,6 @@ use e2d_core::id::MemberId;
     store. Long names are shortened to fit the table; --output json prints them in full.\n\n\
     Examples:\n  e2d members\n  e2d members --watch\n  e2d members remove 8e9e05c52164694d --yes")]
 pub struct MembersArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Print the list again whenever it changes, until interrupted
@@ -26,7 +25,6 @@ pub struct MembersArgs {
     /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t, global = true)]
     pub output: Format,
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(subcommand)]
     pub verb: Option<MembersVerb>,
 }

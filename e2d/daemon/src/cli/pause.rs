@@ -15,7 +15,6 @@ use clap::Args;
     prints the plan and changes nothing.\n\nExample:\n  e2d pause --yes"
 )]
 pub struct PauseArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Pause the cluster instead of doing a dry run
@@ -24,7 +23,6 @@ pub struct PauseArgs {
     /// Pause even if a lifecycle rule of the bucket can expire or archive the backups
     #[arg(long)]
     pub force: bool,
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub watching: Watching,
 }

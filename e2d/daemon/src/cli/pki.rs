@@ -26,7 +26,6 @@ use std::collections::BTreeSet;
 #[command(after_help = "Examples:\n  e2d pki init\n  e2d pki gencerts --hosts 10.0.0.1,etcd-1.example.com\n  \
     e2d pki verify /etc/kubernetes")]
 pub struct PkiArgs {
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(subcommand)]
     pub verb: PkiVerb,
 }

@@ -12,7 +12,6 @@ use clap::Args;
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Prints the daemon's latest plan and changes nothing.\n\nExample:\n  e2d plan")]
 pub struct PlanArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Output format

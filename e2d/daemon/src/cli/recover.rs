@@ -16,7 +16,6 @@ use e2d_core::id::MemberId;
     An unreachable member may have writes that no other member has. Restart it instead, if you can.\n\n\
     Examples:\n  e2d recover\n  e2d recover --lost 8e9e05c52164694d --lost 2b7f6aa0c6f1e0d3 --yes")]
 pub struct RecoverArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Declare this member ID permanently lost (repeatable). Not needed if e2d has confirmed the loss
@@ -29,7 +28,6 @@ pub struct RecoverArgs {
     /// Recover the cluster instead of doing a dry run
     #[arg(long)]
     pub yes: bool,
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub watching: Watching,
 }

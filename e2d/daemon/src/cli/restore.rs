@@ -29,7 +29,6 @@ use std::time::Duration;
     e2d restore --at '1h30m ago' --into /tmp/before --yes\n  \
     e2d restore --at '5 minutes ago' --cluster --yes")]
 pub struct RestoreArgs {
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub store: StoreArgs,
     /// Snapshot ID or ID prefix, or `newest` for the latest snapshot and all its deltas [default: newest]
@@ -41,7 +40,6 @@ pub struct RestoreArgs {
     /// Restore to this point in time, such as '5 minutes ago' or 2026-11-22T03:00:00Z (RFC 3339)
     #[arg(long, value_name = "TIME", group = "source", value_parser = point_in_time)]
     pub at: Option<Timestamp>,
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub target: RestoreTarget,
     /// Declare a member permanently lost, if e2d cannot prove it (with --cluster); repeatable

@@ -13,10 +13,8 @@ use clap::Args;
     cluster is restored from the final snapshot of the pause. Also cancels a pause, recovery or restore that has not \
     been carried out yet.\n\nExample:\n  e2d resume")]
 pub struct ResumeArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub watching: Watching,
 }

@@ -41,7 +41,6 @@ const WHOLE_ID: usize = 64;
 /// Flags that select a node, and optionally override its backup store and keys.
 #[derive(Debug, Clone, Args)]
 pub struct StoreArgs {
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Backup store URL [env: `E2D_SNAPSHOT_URL`, default: the node's backup store]
@@ -157,17 +156,14 @@ impl FromStr for ArchiveRef {
 #[command(after_help = "Examples:\n  e2d snapshot save\n  e2d snapshot list --output json\n  \
     e2d snapshot export newest --to snapshot.db")]
 pub struct SnapshotArgs {
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub store: StoreArgs,
     /// Output format
     #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t, global = true)]
     pub output: Format,
     // Parsing `verb` consumes the subcommand's arguments, so this field must come first.
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub save_file: SaveFile,
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(subcommand)]
     pub verb: SnapshotVerb,
 }

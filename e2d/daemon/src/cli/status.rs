@@ -40,7 +40,6 @@ const DEFAULT_STORE: &str = "e2d/store";
 #[derive(Debug, Clone, Args)]
 #[command(after_help = HELP)]
 pub struct StatusArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Print the status again whenever it changes, until interrupted

@@ -11,7 +11,6 @@ use clap::Args;
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Does nothing if this node is not the leader.\n\nExample:\n  e2d step-down")]
 pub struct StepDownArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
 }

@@ -12,7 +12,6 @@ use clap::Args;
 #[command(after_help = "Use this when the leader's etcd is running but its e2d is down, which suspends member \
     replacement.\n\nExample:\n  e2d take-over")]
 pub struct TakeOverArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
 }

@@ -31,7 +31,6 @@ const DAEMON_TIMEOUT: Duration = Duration::from_secs(3);
 #[derive(Debug, Clone, Args)]
 #[command(after_help = HELP)]
 pub struct WhyArgs {
-    #[expect(missing_docs, reason = "a doc comment would replace the command's help")]
     #[command(flatten)]
     pub site: SiteArgs,
     /// Show only entries about this member ID (hexadecimal)

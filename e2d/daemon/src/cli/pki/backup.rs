@@ -22,7 +22,6 @@ pub struct SecretsArgs {
     /// Secrets directory, such as `/etc/kubernetes` on a controller
     #[arg(value_name = "DIR")]
     pub folder: Utf8PathBuf,
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub store: StoreArgs,
 }

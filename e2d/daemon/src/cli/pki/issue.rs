@@ -47,7 +47,6 @@ pub enum ClientRole {
 #[command(after_help = "Safe to repeat: valid existing certificates are kept.\n\n\
     Example:\n  e2d pki gencerts --hosts 10.0.0.1,etcd-1.example.com --output-dir pki")]
 pub struct GencertsArgs {
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub issuer: IssuerArgs,
     /// IP and DNS SANs, in addition to loopback [default: the existing certificate's SANs if they include the default
@@ -81,7 +80,6 @@ pub struct IssueArgs {
     /// Also allow client authentication with the server certificate
     #[arg(long, requires = "hosts")]
     pub client: bool,
-    #[expect(missing_docs, reason = "a comment here would become the command's help")]
     #[command(flatten)]
     pub issuer: IssuerArgs,
 }
