@@ -14,9 +14,7 @@ use std::sync::Arc;
 
 /// Opens the backup store without creating its directory. Returns `None` if none is configured.
 ///
-/// # Errors
-///
-/// The path is relative, and the working directory no longer exists.
+/// Fails if the path is relative and the working directory no longer exists.
 pub(crate) fn open(site: &Site) -> io::Result<Option<Arc<dyn Store>>> {
     Ok(match &site.store {
         StoreUrl::None => None,
@@ -33,10 +31,8 @@ pub(crate) fn bucket(site: &Site, name: &Bucket) -> S3Store {
 /// Why a backup encryption key cannot be loaded.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum KeysError {
-    /// The file.
     #[error(transparent)]
     File(#[from] SecretError),
-    /// The passphrase.
     #[error("invalid backup passphrase")]
     Passphrase(#[from] MasterKeyError),
 }
@@ -54,7 +50,7 @@ pub(crate) fn keys(site: &Site) -> Result<Keys, KeysError> {
     for arn in &said.kms {
         masters.push((KeyKind::Kms, Arc::new(KmsKey::new(arn.clone(), site.aws.clone()))));
     }
-    // The first one encrypts. This keeps the order of all others.
+    // The first key encrypts. The sort is stable, so the other keys keep their order.
     masters.sort_by_key(|(kind, _)| said.by.is_some() && said.by != Some(*kind));
     let keys = Keys::new(masters.into_iter().map(|(_, master)| master).collect());
     Ok(if said.encrypts { keys } else { keys.only_to_open() })

@@ -17,7 +17,7 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tonic::transport::Channel;
 
-/// Longer than the relay's own timeout, whose error is more specific.
+/// The timeout for fetching one node's log. It is longer than the relay's own timeout, whose error is more specific.
 const TIMEOUT: Duration = Duration::from_secs(8);
 
 /// A decision and the node that logged it.

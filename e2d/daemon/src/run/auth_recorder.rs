@@ -19,7 +19,8 @@ const REFRESH_INTERVAL: Duration = Duration::from_mins(10);
 /// An auth state, and the cluster that it was seen in.
 pub(super) type Observed = (LineageId, Epoch, AuthState);
 
-/// Returns what to record for `state`: nothing unless the store is this cluster's.
+/// Returns the record to write for `state`, or `None` unless the backup store belongs to this cluster.
+///
 /// An epoch that never opened to clients may still be abandoned, so it records nothing.
 pub(super) fn observed(world: &World, state: AuthState) -> Option<Observed> {
     let place = world.state.place?;
@@ -53,7 +54,7 @@ pub(super) async fn flush(context: &Context, world: &World) {
     }
 }
 
-/// Returns whether the store is up to date.
+/// Writes the auth record, and returns whether the store is now up to date.
 async fn write(context: &Context, (lineage, epoch, state): Observed, has_warned: bool) -> bool {
     let Some(store) = &context.store else { return true };
     let written = e2d_backup::auth::record(&**store, lineage, epoch, state);

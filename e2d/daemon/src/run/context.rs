@@ -36,7 +36,6 @@ use tokio::sync::watch;
 
 /// The configuration and resources of one daemon process.
 pub(crate) struct Context {
-    /// The validated configuration.
     pub(crate) config: Config,
     /// The absolute path of the data directory.
     pub(crate) data_dir: Utf8PathBuf,
@@ -46,7 +45,6 @@ pub(crate) struct Context {
     pub(crate) programs: Alternatives,
     /// Why this node could not restore a backup, as checked at startup.
     pub(crate) restore_unavailable: Option<String>,
-    /// The backup store.
     pub(crate) store: Option<Arc<dyn Store>>,
     /// The backup encryption keys.
     pub(crate) archive_keys: e2d_backup::keys::Keys,
@@ -173,7 +171,7 @@ impl Context {
         self.config_drift.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Sets or clears that advice.
+    /// Sets or clears the advice that [`Self::config_drift`] returns.
     pub(crate) fn set_config_drift(&self, advice: Option<String>) {
         *self.config_drift.write().unwrap_or_else(PoisonError::into_inner) = advice;
     }

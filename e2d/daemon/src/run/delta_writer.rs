@@ -31,7 +31,7 @@ use tokio::time::Instant;
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// The longest delay between attempts to start recording. Each attempt costs a LIST request.
 const MAX_START_DELAY: Duration = Duration::from_secs(30);
-/// How long stored deltas may be undecryptable before the chain is abandoned. A stale read can miss the newest keys.
+/// How long stored deltas may be undecryptable before a new chain is started. A stale read can miss the newest keys.
 const UNREADABLE_GRACE: Duration = Duration::from_secs(5);
 /// The timeout for uploading the pending batch when the writer is stopped.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
@@ -70,7 +70,7 @@ pub(super) async fn run(
     mut wanted: Wanted,
 ) {
     let Some(store) = context.store.clone() else { return };
-    // The start of the new chain, if one was broken.
+    // Where the new chain starts, after a chain broke.
     let mut restarted: Option<Recording> = None;
     let mut unreadable_since: Option<Instant> = None;
     let mut failing_since: Option<Instant> = None;
@@ -140,7 +140,7 @@ struct Session {
     batch: Batch,
     /// The encoded batch, frozen until its upload succeeds.
     packed: Option<Packed>,
-    /// The latest revision received, and its digest.
+    /// The latest revision received, and a digest of its changes, which links the next delta to this one.
     joint: Joint,
 }
 
@@ -347,7 +347,7 @@ impl Session {
     }
 }
 
-/// Waits until the plan no longer wants this recording.
+/// Waits until the plan stops the writer, or moves it to another cluster.
 async fn cancelled(wanted: &mut Wanted, recording: Recording) {
     let is_other = |now: &Option<Recording>| now.is_none_or(|now| now.place != recording.place);
     let _ = wanted.wait_for(is_other).await;

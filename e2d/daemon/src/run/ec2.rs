@@ -14,7 +14,7 @@ use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 use tokio_util::task::TaskTracker;
 
-/// What the tasks share.
+/// State shared by the EC2 tasks.
 struct Shared {
     context: Arc<Context>,
     session: Session,
@@ -23,7 +23,7 @@ struct Shared {
 
 impl Shared {
     async fn report(&self, event: Event) {
-        // The receiver is only gone while the process exits.
+        // The receiver is dropped only while the process exits.
         let _ = self.events.send(event).await;
     }
 }
@@ -44,7 +44,7 @@ pub(super) fn start(
     tasks.spawn(hooks::run(shared, lifecycle));
 }
 
-/// Returns a polling interval that grows from one second to `max` as `changed_at` recedes, with jitter.
+/// Returns a jittered polling interval that grows from one second to `max` with the time since `changed_at`.
 fn backoff(changed_at: Instant, max: Duration) -> Duration {
     (changed_at.elapsed() / 16).clamp(Duration::from_secs(1), max).mul_f64(rand::random_range(0.8..1.0))
 }

@@ -33,24 +33,19 @@ pub(super) enum VersionEvent {
 /// An observation, a request, or the outcome of an action.
 #[derive(Debug)]
 pub(super) enum Event {
-    /// The local etcd was polled.
     Etcd(Box<EtcdPoll>),
-    /// etcd versions were observed.
     Versions(VersionEvent),
-    /// The local etcd exited.
     Exited(ExitCause),
-    /// The backup store was polled.
     Store {
-        /// The number of the latest poll request when this poll started.
+        /// The sequence number of the latest poll request when this poll started.
         asked: u64,
-        /// The result.
         poll: Box<Result<StorePoll, Trouble>>,
     },
     /// A cluster's liveness record was polled, starting at `at`.
     Liveness { cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, Trouble> },
     /// This machine's name at the cloud provider.
     Machine(String),
-    /// Machines that the cloud program reports as terminated.
+    /// Machines that `--cloud-program` reports as terminated.
     Terminated(BTreeSet<String>),
     /// This instance's availability zone.
     Zone(String),
@@ -69,7 +64,6 @@ pub(super) enum Event {
     },
     /// The termination notice was withdrawn.
     TerminationCancelled,
-    /// The gossip view changed.
     Gossip(Arc<View>),
     /// A peer asks for a startup check, which detects a rolled-back disk.
     Question(Incoming),
@@ -81,7 +75,6 @@ pub(super) enum Event {
     Data(DataDir),
     /// An action finished.
     Done { track: Track, action: Box<Action>, outcome: Outcome },
-    /// An operator request arrived.
     Request(Request),
     /// A leadership transfer that an operator requested finished.
     LeaderMoved {
@@ -111,7 +104,7 @@ pub(super) enum Event {
 /// This node's state, for the lifecycle hooks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lifecycle {
-    /// It has not finished draining, or has no termination notice.
+    /// The node has no termination notice, or has not finished draining.
     Running(Readiness),
     /// etcd has stopped, and the instance may be killed.
     Drained,
@@ -163,19 +156,15 @@ pub(super) enum OwnerKey {
 /// The result of an action.
 #[derive(Debug)]
 pub(super) enum Outcome {
-    /// The action succeeded.
     Done,
-    /// etcd was started.
     Started(Gate),
-    /// A learner was added.
     Added(MemberId),
     /// A snapshot was taken and verified.
     Archived(Box<Receipt>),
     /// A final snapshot was compared with the deltas.
     Compared(e2d_backup::segment::Compared),
-    /// A member was defragmented.
     Defragmented(Defragmented),
-    /// A restore drill finished with this result.
+    /// A restore drill finished.
     Drilled { message: String, passed: bool },
     /// Another node won a conditional write.
     Conflict(String),

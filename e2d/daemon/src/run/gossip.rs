@@ -24,13 +24,13 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 use tokio_util::task::TaskTracker;
 
-/// Topic: the node's state.
+/// Gossip topic for the node state.
 const NODE_STATE: u8 = 1;
-/// Topic: its copy of the lineage object.
+/// Gossip topic for the node's copy of the lineage object.
 const LINEAGE: u8 = 2;
-/// Topic: the latest hold or release.
+/// Gossip topic for the latest hold or release.
 const HOLD: u8 = 3;
-/// Topic: its keyspace hash.
+/// Gossip topic for the node's keyspace hash.
 const HASH: u8 = 4;
 /// The timeout and retry interval of startup checks.
 const ROUND: Duration = Duration::from_secs(2);

@@ -40,7 +40,7 @@ pub(crate) struct Certificates {
     server: Arc<Live>,
     peer: Arc<Live>,
     expiries: RwLock<Vec<Certificate>>,
-    /// The certificate errors between members in etcd's log.
+    /// Descriptions of the TLS handshake errors between members that etcd keeps logging.
     rejections: RwLock<Vec<String>>,
 }
 
@@ -200,7 +200,7 @@ impl Certificates {
         self.rejections.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Returns whether the certificates in use have the dates of those in the files.
+    /// Returns whether the loaded certificates have the same validity dates as those on disk.
     fn is_current(&self) -> bool {
         let pairs = [(&self.server, &self.keys.server), (&self.peer, &self.keys.peer)];
         pairs.iter().all(|(live, pair)| validities(&pair.cert).first() == Some(&live.current().certificate().validity))
@@ -217,7 +217,7 @@ impl Certificates {
         };
         let mut all =
             vec![leaf("server", &self.server, &self.keys.server.cert), leaf("peer", &self.peer, &self.keys.peer.cert)];
-        // During a CA rotation, any CA of the bundle will do.
+        // During a CA rotation, any CA in the bundle is sufficient, so use the widest validity.
         let bundle = validities(&self.keys.ca_cert).into_iter().reduce(|one, other| Validity {
             not_before: one.not_before.min(other.not_before),
             not_after: one.not_after.max(other.not_after),

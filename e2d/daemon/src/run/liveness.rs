@@ -1,6 +1,6 @@
 //! Polls and updates the epoch's liveness record in the backup store, as [`e2d_core::liveness`] decides.
 //!
-//! This runs beside the plan's tracks, so that a member answers a challenge however busy it is.
+//! This task is independent of the plan's actions, so that a member answers a challenge however busy it is.
 
 use super::code::Code;
 use super::context::Context;
@@ -18,7 +18,8 @@ use tokio::sync::{mpsc, watch};
 
 /// How long a poll may take before the store is reported as unreachable.
 const POLL_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long a shutdown waits for its entry. Without the entry, a later restore only takes longer.
+/// How long a shutdown waits for its entry in the liveness record to be written. Without the entry, a later restore
+/// only takes longer.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Polls the record that `wanted` names, until the reconciler exits.

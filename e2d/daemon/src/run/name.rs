@@ -17,7 +17,7 @@ pub(super) fn resolve(configured: Option<&Label>, home: &Utf8Path) -> String {
     if sanitized.is_empty() { "node".to_owned() } else { sanitized }
 }
 
-/// Saves a configured name. A full disk must not prevent the start.
+/// Saves a configured name. Failures are only logged, because a full disk must not prevent startup.
 pub(super) fn save(configured: Option<&Label>, home: &Utf8Path) {
     if let Some(label) = configured.filter(|label| saved(home).as_ref() != Some(label))
         && let Err(error) = durable::write(&home.join(FILE), format!("{label}\n").as_bytes())

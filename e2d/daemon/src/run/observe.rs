@@ -35,7 +35,7 @@ pub(super) struct Observers {
     pub(super) auth: watch::Sender<Option<auth_recorder::Observed>>,
     /// What to do with the epoch's liveness record.
     pub(super) liveness: watch::Sender<Option<Duty>>,
-    /// Which machines to ask the cloud about.
+    /// The machines of unreachable members, whose state is queried from the cloud provider.
     pub(super) machines: watch::Sender<BTreeSet<String>>,
     /// This node's state, for the lifecycle hooks.
     pub(super) lifecycle: watch::Sender<Lifecycle>,

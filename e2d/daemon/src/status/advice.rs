@@ -164,7 +164,8 @@ fn reattach(world: &World, node: NodeId) -> Option<String> {
     Some(format!("reattach the disk of node {node} to the machine at {home}"))
 }
 
-/// Names the unreachable members and how many a quorum needs. `moved` disks may be clones, and do not count.
+/// Lists the unreachable members and how many of them a quorum needs. The disks in `moved` may be clones, so they do
+/// not count as reachable.
 fn majority(world: &World, moved: &[NodeId]) -> Vec<String> {
     let Some(lineage) = world.lineage() else { return Vec::new() };
     let is_moved = |member: &&Recorded| member.node.is_some_and(|node| moved.contains(&node));

@@ -10,7 +10,7 @@ use e2d_core::observe::ArchiveSeen;
 use jiff::Timestamp;
 use std::time::Duration;
 
-/// The difference between two nodes' clocks that is taken as normal.
+/// The tolerated clock skew between nodes.
 const CLOCK_SKEW: Duration = Duration::from_mins(1);
 
 /// The absolute time between two timestamps, so that a clock set back does not postpone periodic work indefinitely.
@@ -27,7 +27,7 @@ fn is_in_future(time: Timestamp, now: Timestamp) -> bool {
     time > now && apart(time, now) > CLOCK_SKEW
 }
 
-/// Finds the latest restore drill of a lineage. One that is dated in the future counts only if it restored newer data.
+/// Finds the latest restore drill of a lineage. A drill dated in the future counts only if it restored newer data.
 pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Timestamp) -> Option<Drilled> {
     let ours = contents.archives.iter().filter(|listed| owner == Some(listed.archive.manifest.lineage));
     let drilled = ours.filter_map(|listed| {
@@ -104,7 +104,7 @@ mod tests {
         Timestamp::from_second(hours * 3600).unwrap()
     }
 
-    /// Returns the hour of the last of some drills, each given as its revision and hour.
+    /// Returns the hour of the drill that `last_drill` selects. Each drill is given as `(revision, hour)`.
     fn last(drills: &[(i64, i64)], now: i64) -> i64 {
         let archive = Manifest::decode(include_bytes!("../../../backup/tests/data/golden/manifest-v1.json")).unwrap();
         let listed = |&(revision, at): &(i64, i64)| {

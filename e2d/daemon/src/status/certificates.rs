@@ -37,7 +37,7 @@ fn is_early(certificate: &Certificate, now: Timestamp) -> bool {
     now.as_second() < certificate.not_before_seconds
 }
 
-/// Describes the end of the certificate's validity that matters now.
+/// Describes when the certificate becomes valid if it is not yet valid, and otherwise when it expires.
 pub(super) fn describe(certificate: &Certificate, now: Timestamp) -> String {
     let Certificate { kind, path, not_after, not_after_seconds, not_before_seconds } = certificate;
     let kind = if kind == CA { "CA" } else { kind };

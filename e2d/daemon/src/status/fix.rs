@@ -8,7 +8,7 @@ use crate::run::code::Code as Run;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
-/// The e2d command inside a fix that runs etcdctl.
+/// The `e2d env` command, as it appears in a fix that runs `etcdctl`.
 pub(crate) const ENV: &str = "e2d env";
 
 /// Lists a fix for each condition that does not clear automatically, the most severe first.
@@ -21,7 +21,7 @@ pub(crate) fn list(reply: &StatusReply, now: Timestamp) -> Vec<Fix> {
 
 fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
     let (message, command) = match remedy::of(&reason)? {
-        // A recovery needs space too, and would give up data that is intact.
+        // On a full disk, `e2d recover` would need space too, and would discard intact data.
         _ if reason == Run::EtcdCrashLoop.to_string() && full_disk::is_cause(reply) => (full_disk::FIX, String::new()),
         Remedy::Automatic | Remedy::NotInStatus => return None,
         Remedy::External(message) => (message, String::new()),
@@ -32,7 +32,7 @@ fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
     Some(Fix { reason, message: message.to_owned(), command })
 }
 
-/// Returns when to run the command, and the command; `None` if it would not help.
+/// Returns the condition under which to run the command, and the command. Returns `None` if it would not help.
 fn command(operation: Operation, reply: &StatusReply) -> Option<(&'static str, String)> {
     Some(match operation {
         Operation::Recover => recover(reply.recovery.as_ref()?),

@@ -1,13 +1,13 @@
 //! Recognizes an outage that a full data disk causes. Pure.
 //!
-//! It has no reason code of its own: it shows as a crash loop, or as a failed start or state write.
+//! A full disk has no reason code of its own: it shows as a crash loop, or as a failed start or state write.
 
 use crate::admin::v1::StatusReply;
 use crate::run::code::Code as Run;
 use camino::Utf8Path;
 use e2d_core::code::Code as Core;
 
-/// How a message describes an exit of etcd on a full disk.
+/// The text that describes an etcd exit caused by a full disk.
 pub(crate) const DISK_FULL: &str = "the disk is full";
 /// The texts of `ENOSPC` and `EDQUOT`, in lowercase.
 const OS_ERRORS: [&str; 2] = ["no space left on device", "disk quota exceeded"];
@@ -27,7 +27,7 @@ pub(super) fn is_cause(reply: &StatusReply) -> bool {
     !reply.serves && messages.any(is_full)
 }
 
-/// Says how to make space without losing data.
+/// Returns advice on freeing disk space without losing data.
 pub(super) fn advice(data_dir: &Utf8Path) -> String {
     format!(
         "free at least 256 MiB on the file system of {data_dir}, or enlarge it; e2d then restarts etcd on its data. \

@@ -112,7 +112,7 @@ fn is(condition: &Condition, codes: &[impl Display]) -> bool {
     codes.iter().any(|code| code.to_string() == condition.reason)
 }
 
-/// Whether this node stands by because the cluster has all its members.
+/// Returns whether this node is a spare: the cluster has all its members, or the node was drained.
 fn is_spare(reply: &StatusReply) -> bool {
     reply.waiting.iter().any(|wait| is(wait, &[Core::ClusterFull, Core::NodeDrained]))
 }
@@ -180,7 +180,7 @@ fn outage(reply: &StatusReply) -> Option<Health> {
     if let Some(cause) = rejected.or(degraded(Run::EtcdCrashLoop)).or(reply.waiting.first()) {
         return Some(of(UNAVAILABLE, cause, reply));
     }
-    // No coded wait: an action is in progress, or the daemon predates reason codes.
+    // There is no wait with a reason code: an action is in progress, or the daemon predates reason codes.
     if reply.acts.is_empty() && reply.lineage.as_ref().is_some_and(|lineage| lineage.state == "paused") {
         return Some(health(UNAVAILABLE, Core::Paused, "the cluster is paused", "e2d resume"));
     }

@@ -127,7 +127,8 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, number
     reply
 }
 
-/// Lists the waits of the plan, of EC2 and of this instance's termination, each as text and with its code.
+/// Lists the waits of the plan, of EC2, of this instance's termination and of other blocked states. Each is given as
+/// text and as a condition with a reason code.
 fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
     let planned = report.lines.iter().filter_map(|line| match &line.verdict {
         Verdict::Wait(reason) => Some((line.to_string(), condition(reason.code(), reason.to_string()))),
@@ -166,14 +167,15 @@ fn is_epoch_unconfirmed(world: &World) -> bool {
     world.runs().is_some() && voters == 1 && world.store.is_none() && world.trouble.is_some()
 }
 
-/// The plan reports a halted upgrade only while etcd serves, which it does not on the node where the upgrade failed.
+/// Describes a halted upgrade while etcd is not serving. The plan reports one only while etcd serves, which it does not
+/// on the node where the upgrade failed.
 fn halted_upgrade(world: &World) -> Option<String> {
     world.lineage().filter(|lineage| upgrade::in_progress(lineage) && !world.serves())?;
     let condition = operator::upgrade::overview(world, None).condition?;
     (condition.code == Code::UpgradeHalted).then_some(condition.message)
 }
 
-/// A failure is kept until its action succeeds, even if the plan no longer needs that action.
+/// Lists the failed actions. A failure is kept until its action succeeds, even if the plan no longer needs that action.
 fn failures(world: &World, report: &Report) -> Vec<Failure> {
     let failures = world.failures.iter().map(|(kind, failure)| Failure {
         act: format!("{kind:?}"),
@@ -196,7 +198,7 @@ fn alarms(world: &World) -> Vec<String> {
     raised.map(|(name, _)| name.to_owned()).collect()
 }
 
-/// The server certificate also allows client authentication.
+/// Returns the TLS files for a local etcd client. The server certificate also allows client authentication.
 fn client_files(config: &Config) -> Option<ClientFiles> {
     let Security::Keys(keys) = config.network.security() else { return None };
     let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).to_string();

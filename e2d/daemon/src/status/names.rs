@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 
 /// The number of hexadecimal digits in an ID.
 const ID_DIGITS: usize = 16;
-/// The texts after which an ID is replaced: nouns, and the start and separator of a list. Elsewhere it can be the
-/// argument of a command.
+/// The prefixes after which an ID is replaced: nouns, and the start and separator of a list. Anywhere else, an ID may
+/// be the argument of a command.
 const PREFIXES: [&str; 6] = ["member ", "learner ", "node ", "from ", ": ", ", "];
 /// Commands that take a member ID. A message that suggests one keeps its IDs.
 const NEEDS_ID: [&str; 2] = ["--lost", "members remove"];
@@ -32,7 +32,7 @@ impl Names {
         names
     }
 
-    /// Adds the names that follow from the lineage object, which is all that a node knows after it restarts alone.
+    /// Adds the names from the lineage object, which is a node's only source of names after it restarts alone.
     pub(super) fn with(mut self, lineage: Option<&Lineage>) -> Self {
         let Some(lineage) = lineage else { return self };
         for founder in &lineage.claim.founders {

@@ -45,7 +45,7 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
     let (store, stored) = read_store(&Site { store: url.clone(), ..site.clone() }).await.unzip();
     let mut reply = tokio::task::spawn_blocking(move || read_disk(&data_dir, &url)).await.ok()?;
     let cause = match (unmounted, cause) {
-        // A daemon that waits for its disk has no socket, and the bare mount point says nothing about the data.
+        // A daemon that waits for its disk has no socket, and an empty mount point reveals nothing about the data.
         (Some(missing), _) => {
             "unknown: the data disk is not mounted".clone_into(&mut reply.data);
             let message = format!("the data disk is not mounted: {missing}; e2d waits for it before starting etcd");

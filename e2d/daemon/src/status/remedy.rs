@@ -1,16 +1,16 @@
-//! How the condition behind each reason code ends (S21). A code that is missing here does not compile.
+//! Maps each reason code to the way its condition is resolved (S21). A missing code is a compile error.
 
 use Operation::{Abort, Disarm, Import, Quarantine, Recover, Release, Remove, Resume, RetryRestore, TakeOver, Undrain};
 use Remedy::{Automatic, Command, External, NotInStatus};
 
-/// How a condition ends.
+/// How a condition is resolved.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Remedy {
-    /// Without an operator, unless another reported condition blocks it.
+    /// It clears without an operator, unless another reported condition blocks it.
     Automatic,
-    /// With a command. The text is the alternative for states in which the command would not help.
+    /// An operator runs a command. The text is the alternative for states in which the command would not help.
     Command(Operation, &'static str),
-    /// With a change that e2d cannot make: to a machine, a permission, a key or a setting.
+    /// An operator makes a change that e2d cannot: to a machine, a permission, a key or a setting.
     External(&'static str),
     /// The code appears only in logs and in command errors, which carry their own hint.
     NotInStatus,
@@ -32,7 +32,7 @@ pub(super) enum Operation {
     Disarm,
 }
 
-/// Returns `None` for a code of a newer daemon.
+/// Returns the remedy for a reason code, or `None` for an unknown code from a newer daemon.
 pub(super) fn of(reason: &str) -> Option<Remedy> {
     of_core(reason).or_else(|| of_runtime(reason)).or_else(|| of_health(reason))
 }

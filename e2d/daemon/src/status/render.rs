@@ -49,7 +49,8 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
     sections.join("\n")
 }
 
-/// Renders the fixes that add to the advice and to `next`. Commands are not wrapped, so that they can be pasted.
+/// Renders the fixes that the advice and `next` do not already cover. Commands are not wrapped, so that they can be
+/// pasted.
 fn fixes(reply: &StatusReply, next: &str) -> Vec<String> {
     let shown = reply.fixes.iter().enumerate().filter_map(|(index, fix)| match fix.command.as_str() {
         "" => (index == 0 && reply.advice.is_empty()).then(|| format!("Fix: {}\n", fix.message)),
@@ -58,7 +59,7 @@ fn fixes(reply: &StatusReply, next: &str) -> Vec<String> {
     shown.collect()
 }
 
-/// Renders the member list, preceded by what else is known if the daemon is down.
+/// Renders the member list. If the daemon is down, the offline status precedes it.
 pub(crate) fn members(reply: &StatusReply, source: &str) -> String {
     let mut lines = Lines::default();
     if reply.down {

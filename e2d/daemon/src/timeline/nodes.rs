@@ -1,4 +1,5 @@
-//! Lists a cluster's nodes from gossip and the saved member list, which still has the nodes that gossip forgot. Pure.
+//! Lists a cluster's nodes from gossip and from the saved member list, which still has nodes that gossip has dropped.
+//! Pure.
 
 use crate::admin::v1::{Peer, StatusReply};
 use e2d_core::lineage::Recorded;

@@ -69,7 +69,7 @@ fn lose(cluster: &mut Cluster, n: usize) -> Result<()> {
     wait_for(PATIENCE, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(n)))
 }
 
-/// Checks that the key `late` is served to root and to nobody else.
+/// Checks that root can read the key `late`, and that an anonymous client cannot.
 fn is_protected(cluster: &Cluster, n: usize) -> Result<()> {
     assert_eq!(as_root(cluster, n, &["get", "late", "--print-value-only"])?, "1\n");
     let anonymous = cluster.etcdctl(n, &[&PATIENT[..], &["get", "late"]].concat());

@@ -16,7 +16,8 @@ use std::sync::Arc;
 const DAY: i64 = 86_400;
 const GET: &str = r#"eval "$(e2d env)" && etcdctl --command-timeout 2s get key"#;
 
-/// Creates a node with TLS. Its client certificate is not the daemon's concern, so it is kept in another directory.
+/// Creates a single-node cluster with TLS. The daemon does not use the client certificate, so it is kept in another
+/// directory.
 fn with_tls(test: &str, version: EtcdVersion, has_ca_key: bool) -> Result<Cluster> {
     let mut cluster = Cluster::new(test, version, 1)?;
     cluster.sh(0, "mkdir ca && cd ca && e2d pki init --key-type ecdsa")?;
@@ -202,7 +203,7 @@ fn doctor_passes_before_the_first_start_and_fails_without_a_cluster() -> Result<
     cluster.serve()?;
     cluster.health(0, "healthy")?;
     expect(&cluster, 0, "ok")?;
-    // etcd outlives its e2d.
+    // etcd keeps running after e2d is killed.
     cluster.crash(0)?;
     expect(&cluster, 0, "warn")?;
     cluster.kill_etcd(0);

@@ -22,10 +22,10 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
-/// Everything that a client can read at one revision.
+/// All keys and their metadata at one revision.
 type Keyspace = BTreeMap<Vec<u8>, KeyValue>;
 
-/// The keyspace at a revision, or with 0 as it is now, and the newest revision.
+/// Returns etcd's current revision, and the keyspace at revision `at` (the current one if `at` is 0).
 async fn keyspace(client: &mut Client, at: i64) -> Result<(i64, Keyspace)> {
     let answer = client.get("", Some(GetOptions::new().with_all_keys().with_revision(at))).await?;
     let all = answer.kvs().iter().map(|kv| {
@@ -42,7 +42,8 @@ async fn keyspace(client: &mut Client, at: i64) -> Result<(i64, Keyspace)> {
     Ok((answer.header().context("no header")?.revision(), all.collect()))
 }
 
-/// Does anything that a client may do. Brief leases run out by themselves, and take their keys along.
+/// Performs one random put, delete, transaction or lease operation. Short leases, if enabled, expire after a second,
+/// which deletes their keys.
 async fn disturb(client: &mut Client, random: &mut StdRng, leases: &mut Vec<i64>, brief: bool) -> Result<()> {
     let mut key = || format!("/k/{}", random.random_range(0..60));
     let (one, other) = (key(), key());
@@ -86,7 +87,7 @@ fn unless_it_ran_out(outcome: Result<(), etcd_client::Error>) -> Result<()> {
     }
 }
 
-/// The keys and leases of a revision, from the store alone.
+/// Restores revision `at` from the backup store alone, and returns its keys and lease IDs.
 async fn restored(store: &Arc<dyn Store>, folder: &Utf8Path, at: i64) -> Result<(Keyspace, Vec<i64>)> {
     let contents = catalogue::read(store, &Keys::default()).await?;
     let fits = |listed: &&catalogue::Listed| listed.verified.is_some() && listed.revision().0 <= at;
@@ -104,8 +105,8 @@ async fn restored(store: &Arc<dyn Store>, folder: &Utf8Path, at: i64) -> Result<
     Ok((keys, leases))
 }
 
-/// Fifty random revisions of a live etcd under puts, deletions, transactions, leases that run out and compactions: each comes back from the store key by key, with
-/// value, version, revisions and lease, whichever archive it rests on.
+/// Samples fifty random revisions of a live etcd under puts, deletes, transactions, lease expiry and compaction. Each
+/// must be restored with the same values, versions, revisions and leases, whichever snapshot is its base.
 #[tokio::test(flavor = "multi_thread")]
 async fn every_revision_comes_back_as_it_was() -> Result<()> {
     let mut cluster = Cluster::new("changes", EtcdVersion::V3_6, 1)?;
@@ -123,7 +124,7 @@ async fn every_revision_comes_back_as_it_was() -> Result<()> {
         let revision = random.random_range(compacted..=newest);
         moments.insert(revision, keyspace(&mut client, revision).await?.1);
         if moments.len() % 10 == 0 {
-            // Never beyond what the store has: that would cut the record off.
+            // Compact only up to the backed-up revision: going further would break the delta chain.
             let store = cluster.status(0)?["store"].take();
             archives = store["verified"].as_i64().unwrap_or_default();
             let reaches = store["reaches_revision"].as_i64().unwrap_or_default();
@@ -146,7 +147,7 @@ async fn every_revision_comes_back_as_it_was() -> Result<()> {
         let bound = keys.values().map(|kv| kv.lease).filter(|lease| *lease != 0);
         ensure!(bound.into_iter().all(|lease| leases.contains(&lease)), "a lease is missing at revision {revision}");
     }
-    // Before there were leases that run out while this is looked at.
+    // Pick an early sample, which has no short leases that could expire during the check.
     let (at, expected) = moments.iter().nth(20).context("no moment")?;
     let data_dir = folder.join("etcd");
     let programs = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
@@ -158,7 +159,8 @@ async fn every_revision_comes_back_as_it_was() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// A plain etcd starts on what was restored, and goes on with it: versions are counted on, and what was bound to a lease still is.
+/// Starts a plain etcd on the restored data, and checks that it accepts writes: key versions continue, and keys keep
+/// their leases.
 async fn serves_again(folder: &Utf8Path, expected: &Keyspace) -> Result<()> {
     let etcd = Parts::locate()?.etcd(EtcdVersion::V3_6)?.join("etcd");
     let mut command = Command::new(etcd);
@@ -190,7 +192,7 @@ async fn serves_again(folder: &Utf8Path, expected: &Keyspace) -> Result<()> {
     process.wait(PATIENCE).map(drop)
 }
 
-/// T4: a stop loses nothing, however much this node has not even heard of when it is told to.
+/// T4: a graceful stop loses no write, even those that e2d had not yet received from its watch when it got SIGTERM.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_stop_leaves_everything_in_the_store() -> Result<()> {
     let mut cluster = Cluster::new("stopped", EtcdVersion::V3_6, 1)?;
@@ -214,14 +216,14 @@ async fn a_stop_leaves_everything_in_the_store() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// Whoever stops a node in the middle of an archive has not made anything fail: the last changes are stored all the same.
+/// Stopping a node during a snapshot cancels the snapshot, and is not logged as a failed action.
 #[tokio::test(flavor = "multi_thread")]
 async fn an_archive_is_broken_off_by_a_stop() -> Result<()> {
     let mut cluster = Cluster::new("broken-off", EtcdVersion::V3_6, 1)?;
     let begun =
         |cluster: &Cluster| Ok::<_, anyhow::Error>(cluster.log(0)?.matches("take and verify a snapshot").count());
     let mut random = StdRng::seed_from_u64(7);
-    // Some may be done before they are stopped.
+    // Retry, because a snapshot may finish before the stop arrives.
     for _ in 0..10 {
         cluster.start_with(0, &["--snapshot-interval", "1s"])?;
         cluster.serves(0)?;
@@ -233,7 +235,7 @@ async fn an_archive_is_broken_off_by_a_stop() -> Result<()> {
         let mut written_at = None;
         while begun(&cluster)? == before {
             ensure!(Instant::now() < deadline, "no archive is begun");
-            // One that is under way may hold all that was written before.
+            // A snapshot in progress may already contain all earlier writes, so write again to trigger the next one.
             if written_at.is_none_or(|at: Instant| at.elapsed() > Duration::from_secs(2)) {
                 client.put("/last", "", None).await?;
                 written_at = Some(Instant::now());
@@ -250,8 +252,8 @@ async fn an_archive_is_broken_off_by_a_stop() -> Result<()> {
     bail!("each archive was faster than the stop")
 }
 
-/// T4, S21: what was compacted before it was recorded cannot be recorded any more: that is said, and another archive is taken at once, from which the record
-/// goes on.
+/// T4, S21: revisions that were compacted before they were backed up break the delta chain. The node reports that, and
+/// immediately takes a snapshot as the base of a new chain.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_record_that_is_cut_off_begins_anew() -> Result<()> {
     let mut cluster = Cluster::new("cut-off", EtcdVersion::V3_6, 1)?;
@@ -261,7 +263,7 @@ async fn a_record_that_is_cut_off_begins_anew() -> Result<()> {
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
     client.put("k", "0", None).await?;
     cluster.until(0, "the first change to be recorded", |status| status["store"]["reaches_revision"] == 2)?;
-    // More than etcd keeps for a reader that does not read: 128 answers, and what the connection takes.
+    // Write more than etcd buffers for a stalled watcher: 128 responses, plus the connection's buffers.
     cluster.signal(0, Signal::STOP)?;
     for _ in 0..300 {
         client.put("k", vec![b'v'; 1 << 16], None).await?;
@@ -283,8 +285,8 @@ async fn a_record_that_is_cut_off_begins_anew() -> Result<()> {
     cluster.passed(&calm().allow(message, "history was compacted before it was recorded"))
 }
 
-/// S15: a disk that went back in time goes on another way, under numbers that the store has already: the record does not mix the two histories, but begins anew
-/// where they meet.
+/// S15: a rolled-back disk reuses revision numbers that the store already has for other writes. The delta chain must
+/// not mix the two histories, so a new chain starts where they meet.
 #[test]
 fn a_history_that_went_back_is_not_gone_on_with() -> Result<()> {
     let mut cluster = Cluster::new("went-back", EtcdVersion::V3_6, 1)?;
@@ -302,7 +304,7 @@ fn a_history_that_went_back_is_not_gone_on_with() -> Result<()> {
     ensure!(cluster.stop(0)?.success());
     fs_err::remove_dir_all(&now)?;
     fs_err::rename(&before, &now)?;
-    // One that was taken from this very disk would keep it from starting.
+    // Delete the later snapshots: one taken from this disk would reveal the rollback and keep etcd from starting.
     let archives = now.with_file_name("store").join(ArchiveName::folder(Epoch(1)));
     for entry in archives.read_dir_utf8()? {
         let entry = entry?;
@@ -329,7 +331,8 @@ fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
     Ok(())
 }
 
-/// S14: what is too old goes by itself, with what was recorded along, and the newest three archives stay, however old.
+/// S14: expired snapshots and their deltas are pruned automatically, but the newest three snapshots are kept at any
+/// age.
 #[test]
 fn what_no_rule_keeps_is_deleted() -> Result<()> {
     let mut cluster = Cluster::new("pruned", EtcdVersion::V3_6, 1)?;

@@ -90,7 +90,8 @@ fn a_fallback_that_loses_data_waits_for_the_printed_command() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// Restarts node 0 of three with an etcd that runs `failure` while `marker`, relative to its data directory, exists.
+/// Starts three nodes, then restarts node 0 with an etcd wrapper that runs the shell command `failure` while `marker`
+/// exists. `marker` is relative to the data directory. Returns the cluster and node 0's original node ID.
 fn with_failing_etcd(name: &str, marker: &str, failure: &str) -> Result<(Cluster, Value)> {
     let mut cluster = Cluster::new(name, EtcdVersion::V3_6, 3)?;
     cluster.serve()?;

@@ -21,21 +21,21 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// When a machine dies.
+/// The point at which a node is killed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Moment {
     /// Before a request of this kind reaches the store.
     Before(&'static str),
-    /// When the store has done it, and nobody was told.
+    /// After the store has applied a request of this kind, but before the response arrives.
     After(&'static str),
-    /// When a program is to begin with this among its arguments.
+    /// Before the named binary starts with this argument.
     Begins(&'static str, &'static str),
-    /// When it has done its work, and nobody was told.
+    /// After the named binary has finished, but before e2d sees it exit.
     Ends(&'static str, &'static str),
 }
 use Moment::{After, Before, Begins, Ends};
 
-/// An archive is written and read back, and changes are recorded.
+/// The crash points of uploading and verifying a snapshot, and of uploading deltas.
 const BACKUP: [Moment; 16] = [
     Before("PUT probe"),
     After("DELETE probe"),
@@ -55,7 +55,7 @@ const BACKUP: [Moment; 16] = [
     After("PUT segment"),
 ];
 
-/// What no rule keeps is deleted.
+/// The crash points of pruning.
 const RETENTION: [Moment; 12] = [
     Before("DELETE archive.check"),
     After("DELETE archive.check"),
@@ -71,7 +71,7 @@ const RETENTION: [Moment; 12] = [
     After("DELETE segment"),
 ];
 
-/// A machine with nothing on its disk takes another's place.
+/// The crash points of a restore onto an empty disk.
 const RESTORE: [Moment; 11] = [
     Before("PUT lineage"),
     After("PUT lineage"),
@@ -86,7 +86,7 @@ const RESTORE: [Moment; 11] = [
     After("PUT lineage"),
 ];
 
-/// A cluster is paused.
+/// The crash points of a pause.
 const PAUSE: [Moment; 10] = [
     Before("PUT lineage"),
     After("PUT lineage"),
@@ -100,14 +100,14 @@ const PAUSE: [Moment; 10] = [
     After("PUT lineage"),
 ];
 
-/// And it goes on.
+/// The crash points of a resume.
 const RESUMPTION: [Moment; 4] =
     [Before("PUT lineage"), After("PUT lineage"), Before("PUT lineage"), After("PUT lineage")];
 
-/// What each value begins with that a client writes: nobody but etcd may have it in clear.
+/// The prefix of every value that the tests write. Outside etcd's own data, it must never appear in plaintext.
 const MARK: &str = "written-by-a-client";
 
-/// What a request does, and to what.
+/// Classifies an S3 request by its method and object type, for example `PUT archive.manifest`.
 fn kind(method: &str, path: &str) -> String {
     if method == "POST" && path.trim_end_matches('/') == "/store" {
         return "DELETE segment".to_owned();
@@ -122,17 +122,17 @@ fn kind(method: &str, path: &str) -> String {
     format!("{method} {object}")
 }
 
-/// One node, its bucket, and the line between them.
+/// A single node, its S3 bucket, and a fault-injecting proxy between them.
 struct Stage {
     cluster: Cluster,
     line: Proxy,
     flags: Vec<String>,
     keys: Keys,
-    /// Where requests wait until it is said what becomes of them.
+    /// Blocks requests after a start, until the test chooses how the proxy treats them.
     gate: Arc<Hold>,
-    /// The kinds of writes that came.
+    /// The kinds of write requests that the proxy has seen.
     writes: Arc<Mutex<BTreeSet<String>>>,
-    /// The number of the last write that a client was told of.
+    /// The sequence number of the last acknowledged write.
     acknowledged: u32,
 }
 
@@ -160,7 +160,7 @@ impl Stage {
         self.cluster.data_dir(0).with_file_name("bin")
     }
 
-    /// From now on each request has the fate of its kind.
+    /// Sets how the proxy treats each kind of request from now on, and releases the requests blocked since the start.
     fn judge(&self, fate: impl Fn(&str) -> Fate + Send + Sync + 'static) {
         let writes = self.writes.clone();
         self.line.judge(move |request| {
@@ -174,7 +174,8 @@ impl Stage {
         self.gate.let_go();
     }
 
-    /// Starts the node, with a store that does not answer yet. What the last one left in clear is gone by the time at which it can be asked.
+    /// Starts the node with all store requests blocked. Checks that, once the daemon responds, no plaintext from the
+    /// previous run is left (S19).
     fn start(&mut self) -> Result<()> {
         let gate = Arc::new(Hold::default());
         self.gate = gate.clone();
@@ -186,12 +187,12 @@ impl Stage {
         Ok(())
     }
 
-    /// From now on the store answers.
+    /// Lets all requests through to the store.
     fn open(&self) {
         self.judge(|_| Fate::Pass);
     }
 
-    /// Writes, if anybody serves. What was acknowledged before is there.
+    /// Writes the next value if etcd is serving, and checks that the previous acknowledged write survived.
     fn write(&mut self) -> Result<()> {
         let value = format!("{MARK} {}", self.acknowledged + 1);
         let Ok(said) = self.cluster.etcdctl(0, &["put", "number", &value, "--prev-kv"]) else { return Ok(()) };
@@ -200,14 +201,15 @@ impl Stage {
         Ok(())
     }
 
-    /// What a client finds is the last that was acknowledged, or one that nobody was told of any more.
+    /// Checks that `value` is the last acknowledged write, or a later one that was never acknowledged.
     fn finds(&self, value: &str) -> Result<()> {
         let number = value.trim().strip_prefix(MARK).map_or(Ok(0), |number| number.trim().parse::<u32>())?;
         ensure!(number >= self.acknowledged, "{number} is there, and {} was acknowledged", self.acknowledged);
         Ok(())
     }
 
-    /// Goes on until this moment comes, and kills what is there: `kill` does it.
+    /// Calls `meanwhile` repeatedly until the node is blocked at the crash point. The caller then kills the blocked
+    /// process.
     fn until(&mut self, moment: Moment, mut meanwhile: impl FnMut(&mut Self) -> Result<()>) -> Result<()> {
         let hold = Arc::new(Hold::default());
         let (stop, programs) = (hold.clone(), self.programs());
@@ -233,13 +235,13 @@ impl Stage {
         })?
     }
 
-    /// The machine dies. Whoever stood still for it goes too.
+    /// Kills e2d and etcd, and any wrapper script that is blocked at a crash point.
     fn die(&mut self) -> Result<()> {
         self.cluster.kill(0)?;
         let stopped = self.programs().join("stopped");
         if let Ok(pid) = fs_err::read_to_string(&stopped) {
             let pid = rustix::process::Pid::from_raw(pid.trim().parse()?).context("no process")?;
-            // It ends with its e2d, mostly.
+            // The wrapper usually exits with e2d, so it may be gone already.
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
             fs_err::remove_file(stopped)?;
         }
@@ -250,7 +252,7 @@ impl Stage {
         Arc::new(FolderStore::new(self.cluster.data_dir(0).with_file_name("store"), Base::MustExist))
     }
 
-    /// What is in the store. Every archive that looks whole is.
+    /// Lists the store, and checks that every listed snapshot passes verification.
     async fn contents(&self) -> Result<Contents> {
         let store = self.store();
         let contents = catalogue::read(&store, &self.keys).await?;
@@ -263,16 +265,16 @@ impl Stage {
         Ok(contents)
     }
 
-    /// Everything that was acknowledged is there.
+    /// Waits until the node serves, and checks that no acknowledged write was lost.
     fn has_all(&self) -> Result<()> {
         self.cluster.serves(0)?;
         self.finds(&self.cluster.etcdctl(0, &["get", "number", "--print-value-only"])?)
     }
 
-    /// Waits until the store has all that was acknowledged.
+    /// Writes a value, and waits until the backups reach its revision.
     fn stored(&mut self) -> Result<()> {
         self.write()?;
-        // What `status` shows may be a moment old.
+        // Read the revision from etcd, because the one in `e2d status` may be stale.
         let answer: Value = serde_json::from_str(&self.cluster.etcdctl(0, &["get", "number", "-w", "json"])?)?;
         let revision = answer["header"]["revision"].as_i64();
         ensure!(revision.is_some(), "{answer}");
@@ -280,7 +282,7 @@ impl Stage {
         Ok(())
     }
 
-    /// Whatever was written at all is a step of one of the walks.
+    /// Checks that every kind of write request that occurred has a crash point, then stops the node and checks its log.
     fn passed(self, gate: &LogGate) -> Result<()> {
         let walks = [&BACKUP[..], &RETENTION, &RESTORE, &PAUSE, &RESUMPTION].concat();
         for kind in &*self.writes.lock().unwrap_or_else(PoisonError::into_inner) {
@@ -291,7 +293,7 @@ impl Stage {
     }
 }
 
-/// Puts a program behind another that stops when it is told to, before or behind its work.
+/// Replaces a binary with a wrapper script that blocks, on request, before or after running it.
 fn stoppable(programs: &Utf8Path, name: &str) -> Result<()> {
     let (place, real) = (programs.join(name), programs.join(format!("{name}-real")));
     fs_err::rename(&place, &real)?;
@@ -307,7 +309,8 @@ fn stoppable(programs: &Utf8Path, name: &str) -> Result<()> {
     Ok(fs_err::set_permissions(place, std::fs::Permissions::from_mode(0o755))?)
 }
 
-/// The files below a folder in which a client's words stand in clear. What was set aside is kept on purpose.
+/// Returns the files in a directory tree that contain a client's value in plaintext. Quarantined data is kept on
+/// purpose, so it is skipped.
 fn in_clear(folder: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
     let mut found = Vec::new();
     for entry in folder.read_dir_utf8()? {
@@ -321,8 +324,11 @@ fn in_clear(folder: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
     Ok(found)
 }
 
-/// S3 S15 S19: a machine dies at each step of an archive, of its read-back and of the record of changes; and whoever deletes backups, at each step of that. No
-/// archive ever looks whole that is not, the store never has less than before, and all that was acknowledged is there, be it on the disk or, at last, without it.
+/// S3 S15 S19: kills the node at each step of a snapshot, its verification and a delta upload, and kills
+/// `e2d snapshot prune` at each step of pruning.
+///
+/// An incomplete snapshot is never listed, the backed-up revision never decreases, and every acknowledged write
+/// survives: first with the disk, and finally without it.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_death_at_any_step_of_a_backup_costs_nothing() -> Result<()> {
     let flags = ["--snapshot-interval", "1s", "--delta-interval", "100ms"];
@@ -345,7 +351,7 @@ async fn a_death_at_any_step_of_a_backup_costs_nothing() -> Result<()> {
     stage.start()?;
     stage.open();
     stage.has_all()?;
-    // Beyond the newest three, which nothing deletes.
+    // Take more than three snapshots, because pruning always keeps the newest three.
     for _ in 0..4 {
         stage.write()?;
         stage.cluster.say(0, &["snapshot", "save"])?;
@@ -374,7 +380,7 @@ async fn a_death_at_any_step_of_a_backup_costs_nothing() -> Result<()> {
     stage.passed(&calm().allow("SnapshotUnreadable", "one that is half deleted has lost its key"))
 }
 
-/// S3 S9 S15 S19: a machine that takes the place of a lost one dies at each step of its restore, again and again, and has everything in the end.
+/// S3 S9 S15 S19: a replacement node is killed at each step of its restore, and still ends up with every write.
 #[test]
 fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
     let mut stage = Stage::new("restore_deaths", &["--delta-interval", "100ms"])?;
@@ -402,7 +408,7 @@ fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
     stage.die()?;
     fs_err::remove_dir_all(stage.cluster.data_dir(0))?;
 
-    // One that fails half-way leaves nothing either.
+    // A restore that fails halfway leaves no plaintext either.
     stage.start()?;
     stage.judge(|kind| if kind == "GET segment" { Fate::Refused(500) } else { Fate::Pass });
     stage.cluster.until(0, "it to fail", |status| {
@@ -419,8 +425,9 @@ fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
     stage.passed(&calm().allow("action failed", "the changes are refused once"))
 }
 
-/// S16: what a machine had sent before it died reaches the store when another epoch lives there: an archive and recorded changes, both newer than what the new epoch
-/// was restored from. They are nobody's past, also when all is lost again before that epoch has an archive of its own.
+/// S16: a snapshot and a delta that a node sent before it was killed reach the store after a new epoch is live. Both
+/// are newer than the revision that the new epoch was restored from. They must never be restored, even if the disk is
+/// lost again before the new epoch has a snapshot of its own.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_write_of_an_epoch_that_is_over_changes_nothing() -> Result<()> {
     let mut stage = Stage::new("late_writes", &["--delta-interval", "100ms"])?;
@@ -448,7 +455,7 @@ async fn a_write_of_an_epoch_that_is_over_changes_nothing() -> Result<()> {
     drop(save);
     fs_err::remove_dir_all(stage.cluster.data_dir(0))?;
 
-    // What nobody had stored went with the only disk.
+    // The writes that were not backed up were lost with the only disk.
     stage.acknowledged = stored;
     stage.start()?;
     stage.judge(|kind| if kind == "PUT archive.key" { Fate::Refused(503) } else { Fate::Pass });
@@ -475,7 +482,7 @@ async fn a_write_of_an_epoch_that_is_over_changes_nothing() -> Result<()> {
     stage.passed(&calm())
 }
 
-/// T7 S3 S15 S19: a machine dies at each step of a pause, and of what follows it.
+/// T7 S3 S15 S19: the node is killed at each step of a pause and of the following resume.
 #[test]
 fn a_death_at_any_step_of_a_pause_costs_nothing() -> Result<()> {
     let mut stage = Stage::new("pause_deaths", &[])?;
@@ -491,9 +498,9 @@ fn a_death_at_any_step_of_a_pause_costs_nothing() -> Result<()> {
                 let revision = |of: &Value, name: &str| of[name].as_i64().unwrap_or_default();
                 let is_archived = revision(&status["store"], "newest_revision") >= revision(&status, "revision");
                 let runs = status["serves"] == true && is_archived;
-                // Said again for as long as nobody has heard of it.
+                // Repeat the command after each crash, until the request has been stored.
                 if verb.is_none() && (runs || is_waiting(&status, "Paused")) {
-                    // If it runs, its disk has something then that no archive has.
+                    // If etcd is serving, this gives the disk a write that no snapshot has.
                     stage.write()?;
                     verb = Some(stage.cluster.begin(0, words)?);
                 }
@@ -508,7 +515,8 @@ fn a_death_at_any_step_of_a_pause_costs_nothing() -> Result<()> {
     stage.passed(&calm())
 }
 
-/// S3: a sealed disk may be lost before it is kept as a whole: what nobody had recorded yet is stored before.
+/// S3: during a pause, the disk may be lost before its final snapshot is stored. The pending delta is therefore
+/// uploaded first.
 #[test]
 fn a_sealed_disk_is_lost_before_its_archive_is_stored() -> Result<()> {
     let mut stage = Stage::new("sealed_loss", &["--delta-interval", "1h"])?;
@@ -517,7 +525,7 @@ fn a_sealed_disk_is_lost_before_its_archive_is_stored() -> Result<()> {
     stage.cluster.serves(0)?;
     stage.cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
     stage.write()?;
-    // The last change is on its way to the store when its recorder has to end.
+    // The last delta is still in flight when the delta writer is stopped.
     let (change, archive) = (Arc::new(Hold::default()), Arc::new(Hold::default()));
     let held = [change.clone(), archive.clone()];
     stage.judge(move |kind| match kind {

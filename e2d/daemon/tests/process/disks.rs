@@ -7,8 +7,8 @@ use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, wait_for};
 use std::os::unix::fs::FileExt as _;
 
-/// S3, S22: data of a newer etcd is refused before anything is started on it (3.4 would serve it), nothing
-/// is touched, and the right etcd goes on with it.
+/// S3, S22: data written by a newer etcd is refused before etcd starts (3.4 would serve it), and is left untouched. The
+/// right etcd version then serves it.
 #[test]
 fn data_of_a_newer_etcd_is_refused_untouched() -> Result<()> {
     let mut cluster = Cluster::new("newer", EtcdVersion::V3_6, 1)?;
@@ -26,8 +26,9 @@ fn data_of_a_newer_etcd_is_refused_untouched() -> Result<()> {
     cluster.passed(&calm().allow("DataTooNew", "the etcd was too old"))
 }
 
-/// S6, S14: a member that is started beside another cluster's store ends with 78, and neither is touched; one whose etcd runs
-/// serves on and says whose the store is. Beside its own store it goes on.
+/// S6, S14: a member configured with another cluster's backup store exits with code 78, and changes neither its data
+/// nor the store. If its etcd is already running, it keeps serving and reports the mismatch. With its own store, it
+/// starts normally.
 #[test]
 fn data_beside_another_clusters_store_is_refused_untouched() -> Result<()> {
     let mut cluster = Cluster::new("mixed", EtcdVersion::V3_6, 1)?;
@@ -63,7 +64,7 @@ fn data_beside_another_clusters_store_is_refused_untouched() -> Result<()> {
     cluster.passed(&calm().allow("LineageMismatch", "the store is another cluster's"))
 }
 
-/// S19: a restore that was cut short leaves no copy of the database behind.
+/// S19: an interrupted restore leaves no copy of the database behind.
 #[test]
 fn what_a_torn_restore_left_is_removed_at_the_start() -> Result<()> {
     let mut cluster = Cluster::new("torn", EtcdVersion::V3_6, 1)?;
@@ -76,7 +77,8 @@ fn what_a_torn_restore_left_is_removed_at_the_start() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S21: who looks at a node that is down sees that, and what its disk and the store show; nothing is changed.
+/// S21: while the daemon is down, `e2d status` and `e2d members` report that, show what the disk and the backup store
+/// contain, and change nothing.
 #[test]
 fn a_node_that_is_down_is_shown_by_its_disk_and_the_store() -> Result<()> {
     let mut cluster = Cluster::new("down", EtcdVersion::V3_6, 1)?;
@@ -104,7 +106,7 @@ fn a_node_that_is_down_is_shown_by_its_disk_and_the_store() -> Result<()> {
     ensure!(down["data"].as_str().is_some_and(|data| data.contains(member)), "{down:#}");
     let table = String::from_utf8(cluster.run(0, &["status"])?.stdout)?;
     ensure!(table.starts_with("unavailable: DaemonDown: ") && table.contains("daemon    not running"), "{table}");
-    // Only the daemon was told where the store is.
+    // Without `--config`, the command does not know the backup store.
     ensure!(table.contains("StoreUnknown: "), "{table}");
     ensure!(!table.contains("\nbackups ") && !table.contains("StoreUnreachable"), "{table}");
     let output = cluster.run(0, &["members", "--output", "json", "--config", config.as_str()])?;
@@ -119,12 +121,12 @@ fn a_node_that_is_down_is_shown_by_its_disk_and_the_store() -> Result<()> {
     );
     ensure!(table.contains("\nbackups   file://") && table.contains(member), "{table}");
     ensure!(table.contains("DaemonDown: "), "{table}");
-    // It only looked: the node starts as ever.
+    // The commands were read-only, so the node starts normally.
     cluster.serve()?;
     cluster.passed(&calm())
 }
 
-/// S21: a node that waits for its data disk cannot be asked: what is missing is said all the same.
+/// S21: a daemon that waits for its data disk has no admin socket, but `e2d status` still reports the missing disk.
 #[test]
 fn a_missing_data_disk_is_named() -> Result<()> {
     let mut cluster = Cluster::new("no-disk", EtcdVersion::V3_6, 1)?;
@@ -146,21 +148,22 @@ fn a_missing_data_disk_is_named() -> Result<()> {
     cluster.passed(&calm().allow(waiting, "it is not there"))
 }
 
-/// What is logged of an alarm that etcd raises over members that differ.
+/// The reason code that is logged when etcd raises the CORRUPT alarm.
 const NOTICED: &str = "CorruptAlarm";
 
-/// What is logged of an alarm that was in an archive.
+/// The reason code that is logged when e2d disarms an alarm that was restored from a snapshot.
 const TAKEN_BACK: &str = "RestoredAlarmDisarmed";
 
-/// S3 S6 S13: a member whose disk gives back something else than was written is found while it runs, and filled again by the
-/// others, a follower or the leader itself; where etcd has noticed too it takes no writes until then (3.4 notices nothing here),
-/// and then it does, with nobody's help.
+/// S3 S6 S13: a running follower or leader whose database is silently corrupted is detected and resynced. If etcd also
+/// detects it (3.4 does not here), the CORRUPT alarm blocks writes until the resync, and is then disarmed
+/// automatically.
 #[test]
 fn a_member_whose_data_goes_bad_is_filled_again() -> Result<()> {
     let (right, wrong) = (b"the-right-words", b"the-wrong-words");
     for (version, notices) in [(EtcdVersion::V3_4, false), (EtcdVersion::V3_6, true)] {
         let mut cluster = Cluster::new("bad", version, 3)?;
-        // e2d compares after ten times so long: where etcd is to notice it, not before that has had a minute.
+        // e2d compares hashes every ten health check intervals. If etcd is to detect the corruption first, give it a
+        // minute.
         let words = if notices {
             &["--health-check-interval", "6s", "--etcd-arg", "compact-hash-check-time=1s"][..]
         } else {
@@ -183,14 +186,14 @@ fn a_member_whose_data_goes_bad_is_filled_again() -> Result<()> {
             file.write_all_at(wrong, at as u64)?;
         }
         if notices {
-            // Nothing is written after this, so that only a revision is left that is compacted already.
+            // Nothing is written after this, so the only revision left to hash is already compacted.
             cluster.etcdctl(leader, &["compact", "2"])?;
             wait_for(PATIENCE, "etcd's alarm", || -> Result<()> {
                 ensure!(cluster.log(leader)?.contains(NOTICED), "none");
                 Ok(())
             })?;
         }
-        // Without a difference in sight, only a new revision is summed.
+        // Keep writing: unless a mismatch is suspected, e2d hashes only new revisions.
         let mut n = 0;
         cluster.until(good, "the member to be filled again", |status| {
             n += 1;
@@ -213,8 +216,8 @@ fn a_member_whose_data_goes_bad_is_filled_again() -> Result<()> {
     Ok(())
 }
 
-/// S13 S21: an archive that was taken under an alarm restores: the alarm, which would keep the cluster from going live, is taken
-/// back, and said.
+/// S13 S21: a snapshot taken during a NOSPACE alarm can be restored. The restored alarm would keep the epoch from going
+/// live, so e2d disarms it and logs that.
 #[test]
 fn an_alarm_does_not_outlive_a_restore() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
@@ -230,12 +233,12 @@ fn an_alarm_does_not_outlive_a_restore() -> Result<()> {
         let full = (0..300).find_map(|n| cluster.etcdctl(0, &["put", &format!("bulk{n}"), &value]).err());
         ensure!(full.is_some_and(|why| why.to_string().contains("space exceeded")), "the quota was not used up");
         cluster.until(0, "it to call for a person", |status| {
-            // What e2d has freed before is used up as well.
+            // Also fill any space that e2d has reclaimed meanwhile.
             let _ = cluster.etcdctl(0, &["put", "more", &value]);
             status["advice"].to_string().contains("--etcd-quota-bytes")
         })?;
         cluster.health(0, "unavailable: QuotaExceeded")?;
-        // Even a full etcd takes this, so that there is something to archive.
+        // etcd accepts deletes during NOSPACE. This creates a new revision, which triggers a snapshot.
         cluster.etcdctl(0, &["del", "first"])?;
         let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
         let revision = read["header"]["revision"].as_u64();
@@ -260,14 +263,16 @@ fn an_alarm_does_not_outlive_a_restore() -> Result<()> {
     Ok(())
 }
 
-/// S21: an etcd that asks e2d who it is is said to do so, in status and by what to do; when it asks no longer, all goes on.
+/// S21: if etcd requires authentication and e2d has no credentials, the status reports that with a remedy. The
+/// condition clears when authentication is disabled.
 #[test]
 fn an_etcd_that_is_locked_says_so() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("locked", version, 1)?;
         cluster.start(0)?;
         cluster.serves(0)?;
-        // etcdctl gives up after five seconds, and after two where it shows a password. A busy machine may take longer.
+        // etcdctl times out after five seconds, or after two when it logs in with a password. A busy machine may need
+        // longer.
         let patient = ["--command-timeout=1m", "--dial-timeout=1m"];
         for words in [&["user", "add", "root:secret"][..], &["user", "grant-role", "root", "root"], &["auth", "enable"]]
         {
@@ -285,7 +290,8 @@ fn an_etcd_that_is_locked_says_so() -> Result<()> {
     Ok(())
 }
 
-/// S3, S21: a lone survivor waits, names who is lost and what to do, and goes on when one comes back.
+/// S3, S21: the only surviving member waits, names the unreachable members and the remedy, and recovers when one
+/// returns.
 #[test]
 fn a_lone_survivor_names_the_lost_and_the_way_out() -> Result<()> {
     let mut cluster = Cluster::new("alone", EtcdVersion::V3_6, 3)?;

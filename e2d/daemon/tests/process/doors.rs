@@ -19,7 +19,7 @@ use tokio_rustls::TlsConnector;
 use tonic::Code;
 use tonic::transport::{Channel, Endpoint, Uri};
 
-/// One GET: the status code and everything after it.
+/// Sends a GET request to the metrics port, and returns the status code and the whole response.
 pub(crate) fn get(address: Ipv4Addr, path: &str) -> Result<(u16, String)> {
     let mut stream = TcpStream::connect((address, 7982))?;
     stream.set_read_timeout(Some(PATIENCE))?;
@@ -30,7 +30,7 @@ pub(crate) fn get(address: Ipv4Addr, path: &str) -> Result<(u16, String)> {
     Ok((code, text))
 }
 
-/// S21: what a node is able to do is seen from outside, and a frozen etcd is not called ready.
+/// S21: `/healthz`, `/readyz` and `/metrics` reflect the node's state, and a frozen etcd is not ready.
 #[test]
 fn health_readiness_and_metrics_say_what_is_so() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
@@ -62,7 +62,7 @@ fn health_readiness_and_metrics_say_what_is_so() -> Result<()> {
         ] {
             ensure!(metrics.lines().any(|found| found == line), "{line} is not in\n{metrics}");
         }
-        // etcd hangs: e2d is well, and clients had better go elsewhere.
+        // While etcd is frozen, e2d stays healthy but is not ready, so that clients use another node.
         let pid = cluster.etcd_pid(0).and_then(rustix::process::Pid::from_raw).context("no etcd")?;
         rustix::process::kill_process(pid, rustix::process::Signal::STOP)?;
         wait_for(PATIENCE, "readiness to end", || -> Result<()> {
@@ -80,11 +80,11 @@ fn health_readiness_and_metrics_say_what_is_so() -> Result<()> {
     Ok(())
 }
 
-/// A tree of certificates, made by the program itself.
+/// A directory with a CA and certificates, created with `e2d pki`.
 pub(crate) struct Tree(Utf8PathBuf);
 
 impl Tree {
-    /// An authority.
+    /// Creates the directory and a CA in it.
     pub(crate) fn new(folder: &Utf8Path) -> Result<Self> {
         fs_err::create_dir_all(folder)?;
         let tree = Self(folder.to_owned());
@@ -100,7 +100,8 @@ impl Tree {
         Ok(())
     }
 
-    /// Leaves in a folder of their own, for a host and a role of the client.
+    /// Issues server, peer and client certificates for `host` into the subdirectory `name`. `role` is the client
+    /// certificate's role.
     pub(crate) fn leaves(&self, name: &str, host: Ipv4Addr, role: &str) -> Result<()> {
         let (host, folder) = (host.to_string(), self.file(name));
         let options = ["--hosts", &host, "--output-dir", &folder, "--client-role", role, "--key-type", "ecdsa"];
@@ -111,7 +112,7 @@ impl Tree {
         self.0.join(name).to_string()
     }
 
-    /// The arguments of a node.
+    /// Returns the TLS flags of a node that uses the certificates in the subdirectory `leaves`.
     pub(crate) fn arguments(&self, leaves: &str) -> Vec<String> {
         let file = |name: &str| self.file(&format!("{leaves}/{name}"));
         let pairs = [
@@ -125,7 +126,8 @@ impl Tree {
         pairs.into_iter().flat_map(|(flag, value)| [flag.to_owned(), value]).collect()
     }
 
-    /// A client of the admin API with somebody's certificate, who trusts `trusted`.
+    /// Connects to the admin API with the client certificate in the subdirectory `leaves`, and trusts the CA of
+    /// `trusted`.
     async fn client(&self, leaves: &str, trusted: &Self, to: Ipv4Addr) -> Result<AdminClient<Channel>> {
         let files = IdentityFiles {
             certificate: self.file(&format!("{leaves}/client.crt")).into(),
@@ -149,8 +151,8 @@ impl Tree {
     }
 }
 
-/// S18: without a certificate of the authority there is no call; what a certificate allows is its
-/// organization; a renewed certificate is taken up live, and a broken one is not.
+/// S18: the admin API requires a client certificate from the cluster's CA, whose organization determines the role.
+/// SIGHUP loads a renewed server certificate, and rejects an invalid one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
     let scratch = Scratch::new("tree")?;
@@ -184,7 +186,7 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
         Err(error) => Err(error),
     };
     ensure!(stranger.is_err(), "another authority's certificate was let in");
-    // Without TLS, and without a certificate.
+    // A plaintext HTTP/2 connection gets no HTTP response.
     let mut plain = TcpStream::connect(SocketAddr::from((address, 7981)))?;
     plain.set_read_timeout(Some(PATIENCE))?;
     plain.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")?;
@@ -192,10 +194,10 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
     let _ = plain.read_to_end(&mut answer);
     ensure!(!answer.starts_with(b"HTTP") && answer.len() < 64, "plain text was answered");
 
-    // Metrics are on a loopback address, so they are plain; the expiry is among them.
+    // Metrics on a loopback address are served without TLS, and include the certificate expiry.
     ensure!(get(address, "/metrics")?.1.contains("e2d_certificate_expiry_timestamp_seconds{certificate=\"peer\"}"));
 
-    // A broken file is not taken up, and the former serves on.
+    // An invalid certificate file is not loaded, and the previous certificate stays in use.
     let file = ours.file("operator/server.crt");
     let former = fs_err::read(&file)?;
     fs_err::write(&file, "no certificate at all")?;
@@ -206,10 +208,10 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
         Ok(())
     })?;
     ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the former serves on");
-    // A renewed one is.
+    // A renewed certificate is loaded.
     fs_err::write(&file, &former)?;
     let before = shown.certificates[0].not_after_seconds;
-    // Dates have whole seconds: the renewed one is to be of a later one.
+    // Validity has a resolution of one second, so wait for the renewed certificate to get a later expiry.
     let second = || std::time::UNIX_EPOCH.elapsed().map(|since| since.as_secs()).unwrap_or_default();
     let now = second();
     wait_for(PATIENCE, "the next second", || -> Result<()> {
@@ -225,7 +227,7 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
         status["certificates"][0]["not_after_seconds"].as_i64() > Some(before)
     })?;
     ensure!(status(ours.client("reader", &ours, address).await?).await.is_ok(), "the new one serves");
-    // S19: no key is in anything that was said.
+    // S19: no private key appears in the log, the status or the metrics.
     let key = fs_err::read_to_string(ours.file("operator/server.key"))?;
     let secret = key.lines().nth(1).context("no key")?;
     let said = [cluster.log(0)?, format!("{shown:?}"), get(address, "/metrics")?.1];
@@ -235,8 +237,8 @@ async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// A certificate in the last third of its life is renewed by the node itself, which has its authority's key, and is used at once. One that others
-/// renew is taken up too, with no signal.
+/// A node with the CA key renews a certificate in the last third of its lifetime, and uses it immediately. A
+/// certificate that is renewed externally is also loaded, without a signal.
 #[test]
 fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
     let scratch = Scratch::new("renewals")?;
@@ -264,7 +266,7 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
     let is_later = |ends: [i64; 2], than: Timestamp| ends.iter().all(|end| *end > than.as_second());
     cluster.until(0, "both certificates to be renewed", |status| is_later(ends(status), now + days(360)))?;
 
-    // Dates have whole seconds, and others renew later.
+    // Validity has a resolution of one second, so wait for the external renewal to get a later expiry.
     let former = ends(&cluster.status(0)?);
     wait_for(PATIENCE, "the next second", || -> Result<()> {
         ensure!((Timestamp::now() + days(365)).as_second() > former[0].max(former[1]), "it is still that one");
@@ -278,8 +280,8 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// S14: the mark on the store's object follows the gossip key: from none to keys, from one key to the next. Whose cluster
-/// it is stays known, and backups go on.
+/// S14: the lineage object's owner MAC is rewritten when the gossip key changes: from no key to a key, and from one key
+/// to the next. The cluster keeps owning the store, and backups continue.
 #[test]
 fn the_mark_in_the_store_follows_the_gossip_key() -> Result<()> {
     let scratch = Scratch::new("marks")?;
@@ -338,7 +340,8 @@ fn the_mark_in_the_store_follows_the_gossip_key() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// S22: a certificate or key that cannot be used ends the start with 78 and names flag, file and date; nothing listens.
+/// S22: an unusable certificate or key makes startup exit with code 78 before etcd starts. The error names the flag,
+/// the file and, if relevant, the date.
 #[test]
 fn a_bad_certificate_is_named_at_the_start() -> Result<()> {
     let scratch = Scratch::new("bad-tree")?;
@@ -372,7 +375,7 @@ fn a_bad_certificate_is_named_at_the_start() -> Result<()> {
         let said = [format!("failed to load {flag}\n"), format!("{nowhere} does not exist")];
         ensure!(code == Some(78) && said.iter().all(|part| log.contains(part)), "{code:?}: {said:?} is not in {log}");
     }
-    // One that has expired, of an authority that outlives it.
+    // An expired certificate whose CA is still valid.
     let expired = expired(&scratch, address)?;
     let arguments: Vec<&str> = expired.iter().map(String::as_str).collect();
     cluster.start_with(0, &arguments)?;
@@ -384,7 +387,8 @@ fn a_bad_certificate_is_named_at_the_start() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// S22: a folder where a flag names a file, or a file where it names a folder, ends the start with 78, and the path is named.
+/// S22: a directory where a flag expects a file, or the reverse, makes startup exit with code 78 and an error that
+/// names the path.
 #[test]
 fn a_folder_for_a_file_and_a_file_for_a_folder_are_named() -> Result<()> {
     let scratch = Scratch::new("kinds-tree")?;
@@ -402,7 +406,7 @@ fn a_folder_for_a_file_and_a_file_for_a_folder_are_named() -> Result<()> {
     for value in (1..with_key_file.len()).step_by(2) {
         let folder = tree.file(&format!("folder{}", with_key_file[value - 1]));
         fs_err::create_dir(&folder)?;
-        // The authority's key is read where there is no other for gossip.
+        // The CA key is read only if there is no gossip key file, so omit that flag for the other cases.
         let mut wrong = if value < good.len() { good.clone() } else { with_key_file.clone() };
         wrong[value].clone_from(&folder);
         refused(&mut cluster, &wrong, &folder)?;
@@ -420,7 +424,7 @@ fn a_folder_for_a_file_and_a_file_for_a_folder_are_named() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// The arguments of a node whose server certificate was good for a year, two years ago.
+/// Returns the TLS flags of a node whose one-year certificates were issued two years ago.
 fn expired(scratch: &Scratch, address: Ipv4Addr) -> Result<Vec<String>> {
     use e2d_pki::{Authority, AuthorityFiles, Existing, Host, KeyType, Role, issue, leaf};
     let folder = scratch.path().join("expired");

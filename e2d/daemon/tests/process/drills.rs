@@ -9,30 +9,30 @@ use e2d_testkit::{EtcdVersion, wait_for};
 use serde_json::Value;
 use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 
-/// What is logged of a backup that held what the cluster held.
+/// The log message of a successful drill.
 const PASSED: &str = "restore drill passed";
-/// And of one that did not.
+/// The log message of a failed drill.
 const FAILED: &str = "restore drill failed; the backup no longer counts as verified";
 
-/// What `status` says of the last drill that found no fault, if it went at least so far.
+/// Returns whether the status shows that the last drill passed, at `revision` or later.
 fn passed(status: &Value, revision: i64) -> bool {
     let drill = &status["store"]["drill"];
     drill["fault"] == "" && drill["revision"].as_i64() >= Some(revision)
 }
 
-/// Whether the store has all that the cluster has.
+/// Returns whether the backups have every revision of the cluster.
 fn is_complete(status: &Value) -> bool {
     status["store"]["lag_revisions"] == 0
 }
 
-/// A follower restores the newest backup, with all changes since, while clients write, delete and compact; what a server on it holds is what the cluster
-/// held. All nodes know, and the duration is the time that a restore takes. Where there is one member, it does it itself.
+/// A follower restores the latest snapshot and its deltas while clients write, delete and compact, and the restored
+/// data matches the cluster. Other nodes report the result and how long the restore took. In a single-node cluster, the
+/// only member runs the drill.
 #[test]
 fn backups_are_restored_for_practice_under_writes() -> Result<()> {
     practises(&[(EtcdVersion::V3_6, 3)])
 }
 
-/// The same of older versions.
 #[test]
 fn backups_of_older_etcds_are_restored_for_practice() -> Result<()> {
     practises(&[(EtcdVersion::V3_4, 1), (EtcdVersion::V3_5, 1)])
@@ -59,11 +59,11 @@ fn practises(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
             })
         };
         let status = drilled(2)?;
-        // Never beyond what the store has: that would cut the record off.
+        // Compact only up to the backed-up revision: going further would break the delta chain.
         cluster.etcdctl(leader, &["compact", &status["store"]["reaches_revision"].to_string()])?;
         let revision = |status: &Value| status["revision"].as_i64().context("no revision");
         drilled(revision(&cluster.status(leader)?)? + 1)?;
-        // Now all of it is compacted, and nothing is written any more. A drill may be under way.
+        // Stop writing, and compact all history. A drill may already be running, so wait for two more.
         let head = revision(&cluster.until(leader, "the store to have all", is_complete)?)?;
         cluster.etcdctl(leader, &["compact", &head.to_string()])?;
         let count = || (0..size).map(|n| Ok(cluster.log(n)?.matches(PASSED).count())).sum::<Result<usize>>();
@@ -89,7 +89,8 @@ fn practises(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
     Ok(())
 }
 
-/// By hand it is the same, on a node whose cluster runs and on one that is down, where there is nothing to compare with. What was compared is known to all.
+/// `e2d snapshot verify --drill` runs a drill whether the node is up or down. If it is down, there is no cluster to
+/// compare with. A result that was compared is recorded in the backup store.
 #[test]
 fn a_backup_is_restored_for_practice_by_hand() -> Result<()> {
     let mut cluster = Cluster::new("by-hand", EtcdVersion::V3_6, 1)?;
@@ -119,13 +120,13 @@ fn a_backup_is_restored_for_practice_by_hand() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// A disk that gives back something else than was written: the backup, which is right, and the member differ. That is an error, is said with what to do, and
-/// another backup is taken at once, long before one would be due.
+/// Silent corruption of the member's database makes it differ from the intact backup. The drill fails, the status gives
+/// a remedy, and a new snapshot is taken immediately.
 #[test]
 fn a_backup_that_differs_from_the_cluster_is_found() -> Result<()> {
     let (right, wrong) = (b"the-right-words", b"the-wrong-words");
     let mut cluster = Cluster::new("differs", EtcdVersion::V3_6, 1)?;
-    // The next one passes: long enough for the status to be read between the two.
+    // The next drill passes, so the interval must be long enough to read the status in between.
     cluster.start_with(0, &["--drill-interval", "4s"])?;
     cluster.serves(0)?;
     cluster.etcdctl(0, &["put", "here", "the-right-words"])?;
@@ -134,7 +135,7 @@ fn a_backup_that_differs_from_the_cluster_is_found() -> Result<()> {
     let database = cluster.data_dir(0).join("member/snap/db");
     let file = std::fs::OpenOptions::new().read(true).write(true).open(&database)?;
     let spoil = || {
-        // What there is lies at the beginning, and the rest takes a while to look through.
+        // The data is at the start of the file, and searching all of it would be slow.
         let mut bytes = vec![0; 1 << 20];
         file.read_exact_at(&mut bytes, 0)?;
         let mut places = bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right).peekable();
@@ -143,7 +144,7 @@ fn a_backup_that_differs_from_the_cluster_is_found() -> Result<()> {
     };
     wait_for(PATIENCE, "the write to reach the disk", spoil)?;
     cluster.until(0, "the difference to be told", |status| {
-        // etcd may have moved it to another page meanwhile.
+        // etcd may have moved the value to another page meanwhile.
         let _ = spoil();
         let fault = status["store"]["drill"]["fault"].as_str().unwrap_or_default();
         fault.contains("differs from the cluster")
@@ -159,7 +160,8 @@ fn a_backup_that_differs_from_the_cluster_is_found() -> Result<()> {
     cluster.passed(&calm().allow(FAILED, "the disk lies"))
 }
 
-/// S19: whatever ends a drill in its midst, no copy of the database is left: a stop, which it does not hold up, removes it, and after a kill the next start.
+/// S19: an interrupted drill leaves no copy of the database. A graceful stop does not wait for the drill, and removes
+/// the copy; after a kill, the next start removes it.
 #[test]
 fn a_drill_that_is_cut_short_leaves_nothing() -> Result<()> {
     let mut cluster = Cluster::new("cut-short", EtcdVersion::V3_6, 1)?;

@@ -6,7 +6,7 @@ use anyhow::{Context as _, Result, ensure};
 use clap::CommandFactory as _;
 use e2d_testkit::EtcdVersion;
 
-/// Examples that are only parsed, by a part of their text.
+/// Substrings of the examples that are parsed but not run.
 const NOT_RUN: &[&str] = &[
     // They run until they are interrupted.
     "--watch",

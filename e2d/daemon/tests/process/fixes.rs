@@ -1,4 +1,4 @@
-//! Conditions that need an operator end with the command that `e2d status` prints.
+//! Conditions that need an operator are resolved by the command that `e2d status` prints.
 
 use crate::orders::calm;
 use crate::rig::{Cluster, PATIENCE, is_waiting};
@@ -48,7 +48,7 @@ fn assert_serves(cluster: &Cluster, epoch: u64) -> Result<()> {
     Ok(())
 }
 
-/// Kills a node and zeroes its database behind the two meta pages, as a power loss can.
+/// Kills a node and zeroes its database after the two meta pages, as a power loss can.
 fn tear_database(cluster: &mut Cluster, n: usize) -> Result<()> {
     cluster.kill(n)?;
     let path = cluster.data_dir(n).join("member/snap/db");

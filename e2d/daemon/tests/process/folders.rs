@@ -7,15 +7,15 @@ use camino::Utf8Path;
 use e2d_testkit::EtcdVersion;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _, chown};
 
-/// All that could have been changed about a folder.
+/// Returns a directory's mode, ctime and entries, to detect any change to it.
 fn state(folder: &Utf8Path) -> Result<(u32, i64, i64, Vec<String>)> {
     let meta = fs_err::metadata(folder)?;
     let names = folder.read_dir_utf8()?.map(|entry| Ok(entry?.file_name().to_owned())).collect::<Result<_>>()?;
     Ok((meta.mode(), meta.ctime(), meta.ctime_nsec(), names))
 }
 
-/// S6 S22: a data directory that is a stranger's folder, by a slip of the pen, is refused with 78, and neither its rights
-/// nor its content have changed.
+/// S6 S22: if `--data-dir` mistakenly names a directory with foreign files or another owner, e2d exits with code 78 and
+/// changes neither its permissions nor its contents.
 #[test]
 fn a_strangers_folder_is_left_as_it_was() -> Result<()> {
     let mut cluster = Cluster::new("stranger", EtcdVersion::V3_6, 1)?;
@@ -44,8 +44,8 @@ fn refused(cluster: &mut Cluster, why: &str) -> Result<()> {
     Ok(())
 }
 
-/// S14: backups may lie beside etcd's data. They make the directory nobody else's, not before the first start and not
-/// when the data is gone, and bring it back.
+/// S14: the backup store may be inside the data directory, except at reserved paths. It does not make the directory
+/// foreign, either before the first start or after the etcd data is lost, and the data is restored from it.
 #[test]
 fn backups_beside_the_data_are_no_stranger() -> Result<()> {
     let mut cluster = Cluster::new("beside", EtcdVersion::V3_6, 1)?;

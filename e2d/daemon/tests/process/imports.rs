@@ -9,7 +9,7 @@ use serde_json::Value;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::process::Command;
 
-/// A file of the backups that other programs have made.
+/// Returns the path of a backup fixture written by Go e2d or etcdctl.
 fn data(path: &str) -> Utf8PathBuf {
     Utf8PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data")).join(path)
 }
@@ -17,7 +17,7 @@ fn data(path: &str) -> Utf8PathBuf {
 /// `/_e2d/` in base64, as etcdctl prints it.
 const VOLATILE: &str = "L19lMmQv";
 
-/// The keys of others than e2d, as etcdctl prints them.
+/// Parses etcdctl's JSON output, and returns the keys outside e2d's own prefix.
 fn keys(printed: &str) -> Result<Vec<Value>> {
     let printed: Value = serde_json::from_str(printed)?;
     let kvs = printed["kvs"].as_array().context("no keys")?;
@@ -25,7 +25,7 @@ fn keys(printed: &str) -> Result<Vec<Value>> {
     Ok(kvs.iter().filter(is_theirs).cloned().collect())
 }
 
-/// The node holds what the backup did, and of e2d's own keys nothing but the mark of a restore.
+/// Checks that the node has the same keys as the fixture, and that the restore marker is its only key under `/_e2d`.
 fn holds(cluster: &Cluster, form: &str) -> Result<()> {
     let found = cluster.etcdctl(0, &["get", "", "--prefix", "-w", "json"])?;
     let expected = fs_err::read_to_string(data(form).join("expected.json"))?;
@@ -35,8 +35,9 @@ fn holds(cluster: &Cluster, form: &str) -> Result<()> {
     Ok(())
 }
 
-/// S2 S9 S15 S21: beside old backups nothing begins, and `status` names the way out. Told so, a node begins with the newest, in
-/// whatever form it is: every key is as it was, and the revision above all that was seen.
+/// S2 S9 S15 S21: a node does not bootstrap while the store has Go e2d backups, and `e2d status` prints the import
+/// command. After the import, it starts from the latest backup, in any format, with every key unchanged and a bumped
+/// revision.
 #[test]
 fn every_form_is_imported() -> Result<()> {
     let versions: Vec<EtcdVersion> =
@@ -82,8 +83,8 @@ fn every_form_is_imported() -> Result<()> {
     Ok(())
 }
 
-/// S15: a snapshot of `etcdctl` is imported from a file, before the first node starts; and an archive of the new cluster goes back: etcd 3.4 restores what the
-/// program before would find, as that does it.
+/// S15: an `etcdctl` snapshot file is imported before the first node starts. A snapshot of the new cluster is then
+/// exported in Go e2d's format, and etcd 3.4 restores it the way Go e2d would.
 #[test]
 fn a_snapshot_is_imported_and_the_way_back_is_open() -> Result<()> {
     let mut cluster = Cluster::new("back", EtcdVersion::V3_6, 1)?;

@@ -7,7 +7,7 @@ use e2d_core::id::Digest;
 use e2d_testkit::{EtcdVersion, Fate, LogGate, Proxy, S3Server, Scratch};
 use std::os::unix::fs::PermissionsExt as _;
 
-/// S17: what was recorded under a key that is gone leads nowhere: the record begins anew under the new one.
+/// S17: deltas encrypted with a lost key are unusable, so a new delta chain starts with the new key.
 #[test]
 fn a_record_under_a_lost_key_begins_anew() -> Result<()> {
     let mut cluster = Cluster::new("lost-key", EtcdVersion::V3_6, 1)?;
@@ -29,7 +29,8 @@ fn a_record_under_a_lost_key_begins_anew() -> Result<()> {
     cluster.passed(&gate.allow("SnapshotUnreadable", because))
 }
 
-/// S2 S15 S17: backups under a key of KMS. While that is away a disk goes on, and a node without one waits and names the key; it has everything when KMS is back.
+/// S2 S15 S17: while KMS is unreachable, a node with its disk still starts. A node without one waits and names the KMS
+/// key, and restores every write once KMS is back.
 #[test]
 fn kms_is_missed_only_without_a_disk() -> Result<()> {
     let scratch = Scratch::new("kms-server")?;

@@ -11,8 +11,8 @@ fn member<'a>(status: &'a Value, address: &str) -> Result<&'a str> {
     members.iter().find(here).and_then(|member| member["id"].as_str()).context("no such member")
 }
 
-/// S6, S21: a hold reaches every node, outlasts a restart of each, stops a removal that would come, and
-/// neither etcd's restart nor backups; released, the removal comes.
+/// S6, S21: a hold reaches every node and survives a restart of all of them. It blocks the removal of a dead member,
+/// but not etcd restarts or backups. After the release, the member is removed.
 #[test]
 fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Result<()> {
     let mut cluster = Cluster::new("hold", EtcdVersion::V3_6, 3)?;
@@ -28,7 +28,7 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
     }
     let shown = cluster.health(0, "degraded: HoldActive")?;
     ensure!(shown.contains("remaining: network maintenance") && shown.ends_with("Next: e2d release\n"), "{shown}");
-    // A restart remembers it, also while nobody else could tell.
+    // The hold survives a restart, even when no peer is up to gossip it.
     ensure!(cluster.stop(0)?.success());
     ensure!(cluster.stop(1)?.success());
     ensure!(cluster.stop(2)?.success());
@@ -37,11 +37,11 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
     cluster.start_with(0, &flags)?;
     cluster.start_with(1, &flags)?;
     (0..3).try_for_each(|n| cluster.serves(n))?;
-    // A dead etcd is started again all the same.
+    // A dead etcd is still restarted.
     let pid = cluster.etcd_pid(0).context("no etcd")?;
     cluster.kill_etcd(0);
     cluster.until(0, "etcd to run again", |status| status["serves"] == true && cluster.etcd_pid(0) != Some(pid))?;
-    // A voter dies: the removal is planned, and held.
+    // The removal of a dead voter is planned, but waits for the release.
     let leader = cluster.leader()?;
     let dead = (leader + 1) % 3;
     cluster.kill(dead)?;
@@ -50,7 +50,7 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
     let status = cluster.until(leader, "the removal to wait for the operator", waits)?;
     ensure!(status["members"].as_array().map(Vec::len) == Some(3), "{status:#}");
     ensure!(cluster.say(leader, &["plan"])?.contains("HoldActive: "), "the plan says what is held");
-    // And backups go on.
+    // Backups continue.
     let taken = cluster.status(leader)?["store"]["verified"].as_i64();
     cluster.etcdctl(leader, &["put", "while", "held"])?;
     cluster.until(leader, "a backup", |status| status["store"]["verified"].as_i64() > taken)?;
@@ -65,8 +65,8 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
     cluster.passed(&calm())
 }
 
-/// S4, S21: what an operator says of a member is believed when the witnesses do not contradict it and the
-/// rest can bear it; it is shown first, and written down.
+/// S4, S21: an operator may remove a member if neither gossip nor etcd sees it alive, and the cluster keeps quorum. The
+/// default is a dry run, and the decision log records the request.
 #[test]
 fn a_member_is_removed_on_an_operators_word() -> Result<()> {
     let mut cluster = Cluster::new("remove", EtcdVersion::V3_4, 3)?;
@@ -88,7 +88,7 @@ fn a_member_is_removed_on_an_operators_word() -> Result<()> {
         wait_for(PATIENCE, "the removal to be possible", || cluster.say(leader, &["members", "remove", &gone]))?;
     ensure!(shown.contains("nothing was changed") && shown.contains("requested by local operator"), "{shown}");
     ensure!(cluster.status(leader)?["members"].as_array().map(Vec::len) == Some(3), "only shown");
-    // What it rests on is observed anew each time, and on a busy machine an observation may be too old for once.
+    // Retry: each request needs fresh evidence, and on a busy machine an observation can be stale.
     let done = wait_for(PATIENCE, "the removal", || cluster.say(leader, &["members", "remove", &gone, "--yes"]))?;
     ensure!(done.contains(&format!("removed member {gone}")), "{done}");
     cluster.until(leader, "two members", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
@@ -97,20 +97,20 @@ fn a_member_is_removed_on_an_operators_word() -> Result<()> {
     ensure!(why.contains("requested by local operator") && why.contains("(uid "), "{why}");
     let why = cluster.why(leader, &[&lives])?;
     ensure!(why.contains("refused: member") && why.contains("MemberAlive: "), "{why}");
-    // Of the two that are left none may go: one could not commit.
+    // With two members left, neither can be removed, because the survivor could not commit the change.
     cluster.kill(other)?;
     let refused = cluster.refuses(leader, 1, &["members", "remove", &lives, "--yes"])?;
     ensure!(cluster.status(leader)?["members"].as_array().map(Vec::len) == Some(2), "{refused}");
     cluster.passed(&calm())
 }
 
-/// T8: leadership moves on order; who does not lead has nothing to do.
+/// T8: `e2d step-down` transfers leadership, and does nothing on a follower.
 #[test]
 fn leadership_is_handed_over_on_order() -> Result<()> {
     let mut cluster = Cluster::new("step-down", EtcdVersion::V3_6, 3)?;
     cluster.serve()?;
     let leader = cluster.leader()?;
-    // A server that has only just come up has counted no messages of the others yet: then it is "not now".
+    // Retry: a leader that has just started has counted no Raft messages from its peers, and refuses for now.
     let said = wait_for(PATIENCE, "somebody to take over", || cluster.say(leader, &["step-down"]))?;
     ensure!(said.contains("leadership transferred to"), "{said}");
     cluster.until(leader, "another to lead", |status| status["role"] == "follower")?;
@@ -123,7 +123,8 @@ fn leadership_is_handed_over_on_order() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S4 S21: on order each member is defragmented, the leader last, when another leads. Any node accepts the request, but not while a member is away.
+/// S4 S21: `e2d defrag` defragments every member, the leader last and after a leadership transfer. Any node accepts the
+/// request, but it is refused while a member is down.
 #[test]
 fn members_are_defragmented_on_order() -> Result<()> {
     let mut cluster = Cluster::new("defrag", EtcdVersion::V3_6, 3)?;
@@ -144,7 +145,7 @@ fn members_are_defragmented_on_order() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// `env` on any of three nodes names all members, also while one is dead and beside a node that does not run.
+/// `e2d env` lists the endpoints of all three members on any node, even if a member or the local daemon is down.
 #[test]
 fn env_names_every_member() -> Result<()> {
     let mut cluster = Cluster::new("env", EtcdVersion::V3_6, 3)?;
@@ -168,7 +169,8 @@ fn env_names_every_member() -> Result<()> {
     }
     cluster.health(dead, "unavailable: DaemonDown")?;
     (0..3).try_for_each(|n| named(&cluster, n))?;
-    // One that starts again and is alone has no list from etcd: what its disk heard last is shown, and said to be that.
+    // A node that restarts alone gets no member list from etcd. It shows the list saved on its disk, and labels it as
+    // such.
     (0..3).try_for_each(|n| cluster.kill(n))?;
     cluster.start(0)?;
     cluster.until(0, "it to wait for the others", |status| is_waiting(status, "QuorumPending"))?;
@@ -179,7 +181,7 @@ fn env_names_every_member() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// One node: nobody could take over, and nobody else can be removed.
+/// A single node refuses to remove itself, and has no member to transfer leadership to.
 #[test]
 fn a_single_node_refuses_what_would_end_it() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
@@ -199,7 +201,7 @@ fn a_single_node_refuses_what_would_end_it() -> Result<()> {
     Ok(())
 }
 
-/// What may be logged when nodes die on purpose.
+/// Returns a log gate that allows the warnings expected when a test kills nodes.
 pub(crate) fn calm() -> LogGate {
     LogGate::new()
         .allow("this node cannot restore backups", "etcd 3.4 comes without etcdutl")

@@ -11,16 +11,16 @@ use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixDatagram;
 
-/// What is logged of an adopted etcd that would be another now.
+/// The reason code that is logged when an adopted etcd runs with an outdated binary or flags.
 const FORMER: &str = "EtcdConfigDrift";
 
-/// Writes a program.
+/// Writes an executable script.
 fn program(path: &Utf8Path, script: &str) -> Result<()> {
     fs_err::write(path, script)?;
     Ok(fs_err::set_permissions(path, std::fs::Permissions::from_mode(0o755))?)
 }
 
-/// Writes a program that is killed whenever it is run, as when memory is short.
+/// Writes a script that kills itself with SIGKILL, as the OOM killer would.
 fn doomed(path: &Utf8Path) -> Result<()> {
     program(path, "#!/bin/sh\nkill -9 $$\n")
 }
@@ -38,7 +38,8 @@ fn what_may_pass_ends_with_try_again() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S22: what the operator hands to etcd is asked of etcd before anything is made or claimed, and never tried again.
+/// S22: `--etcd-arg` is validated against etcd before anything is created or claimed. A rejected argument exits with
+/// code 78, which is not retried.
 #[test]
 fn an_argument_that_etcd_does_not_take_is_named_at_the_start() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
@@ -59,7 +60,7 @@ fn an_argument_that_etcd_does_not_take_is_named_at_the_start() -> Result<()> {
     Ok(())
 }
 
-/// A tool that could not be asked at the start is asked again when a restore is wanted.
+/// If checking `etcdutl` fails at startup, it is checked again when a restore needs it.
 #[test]
 fn a_tool_that_was_busy_restores_later() -> Result<()> {
     let mut cluster = Cluster::new("tool", EtcdVersion::V3_6, 1)?;
@@ -84,7 +85,7 @@ fn a_tool_that_was_busy_restores_later() -> Result<()> {
     cluster.passed(&calm().allow(unknown, "its tool is killed each time"))
 }
 
-/// S21 S22: without the tool that a restore needs a node serves and takes backups, and says from the start what is missing.
+/// S21 S22: without `etcdutl`, a node serves and takes backups, and reports from startup that it cannot restore them.
 #[test]
 fn a_tool_that_is_missing_is_said_before_it_is_needed() -> Result<()> {
     let mut cluster = Cluster::new("no_tool", EtcdVersion::V3_6, 1)?;
@@ -99,8 +100,8 @@ fn a_tool_that_is_missing_is_said_before_it_is_needed() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S1 S13 S19: a restore does not keep e2d from stopping, however long its tool takes: the tool ends, what it was given is
-/// removed, and the next start restores. What is restored serves no client before its epoch is live, which takes the store.
+/// S1 S13 S19: a slow restore does not block a graceful stop. `etcdutl` is killed, its input is removed, and the next
+/// start restores again. The restored etcd serves no client until its epoch is live, which requires the backup store.
 #[test]
 fn a_restore_is_broken_off_by_a_stop() -> Result<()> {
     let mut cluster = Cluster::new("broken_off", EtcdVersion::V3_6, 1)?;
@@ -130,7 +131,7 @@ fn a_restore_is_broken_off_by_a_stop() -> Result<()> {
     })?;
     fs_err::rename(real, programs.join("etcdutl"))?;
 
-    // The store is lost at the moment at which the restored etcd begins.
+    // The store becomes unreachable just as the restored etcd starts.
     let store = cluster.data_dir(0).with_file_name("store");
     let (real, away) = (programs.join("etcd-real"), store.with_extension("away"));
     fs_err::rename(programs.join("etcd"), &real)?;
@@ -151,8 +152,8 @@ fn a_restore_is_broken_off_by_a_stop() -> Result<()> {
     cluster.passed(&calm().allow("action failed", "that is what is shown"))
 }
 
-/// An etcd that ends as soon as it is started, so that its end may be heard of before its start: it is tried again, in ever
-/// longer steps, what it said is shown, and no ended etcd is taken for one that runs.
+/// An etcd that exits immediately may have its exit observed before its start. It is restarted with backoff, its exit
+/// code is reported, and it is never shown as running.
 #[test]
 fn an_etcd_that_ends_at_once_is_tried_again() -> Result<()> {
     let mut cluster = Cluster::new("at_once", EtcdVersion::V3_6, 1)?;
@@ -183,7 +184,7 @@ fn an_etcd_that_ends_at_once_is_tried_again() -> Result<()> {
     cluster.passed(&calm().allow("EtcdCrashLoop", "etcd is crash-looping"))
 }
 
-/// systemd is told when the node serves, and from then on that e2d still thinks.
+/// systemd gets `READY=1` when the node serves, and periodic watchdog pings.
 #[test]
 fn systemd_is_told() -> Result<()> {
     let mut cluster = Cluster::new("notify", EtcdVersion::V3_6, 1)?;
@@ -193,7 +194,7 @@ fn systemd_is_told() -> Result<()> {
     socket.set_read_timeout(Some(PATIENCE))?;
     cluster.set("NOTIFY_SOCKET", folder.join("notify").as_str());
     cluster.start(0)?;
-    // That it thinks is told at once, and then each ten seconds; that it serves, once.
+    // The watchdog is pinged at startup and then every ten seconds; readiness is sent once.
     let (mut ready, mut thinks) = (0, 0);
     while (ready == 0 || thinks < 2) && thinks < 7 {
         let mut told = [0; 256];
@@ -211,8 +212,8 @@ fn systemd_is_told() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S22: an etcd that is upgraded while e2d runs is started with its own flags, and its data is not taken for that of a
-/// newer etcd when it ends.
+/// S22: an etcd binary that is upgraded while e2d runs is started with the new version's flags. When it exits, its data
+/// is not mistaken for that of a newer etcd.
 #[test]
 fn an_upgraded_etcd_goes_on() -> Result<()> {
     let mut cluster = Cluster::new("upgraded", EtcdVersion::V3_5, 1)?;
@@ -240,7 +241,7 @@ fn an_upgraded_etcd_goes_on() -> Result<()> {
         cluster.serves(0)?;
         let status = cluster.status(0)?;
         ensure!(status["etcd_version"].as_str().is_some_and(|version| version.starts_with("3.6.")), "{status:#}");
-        // From when its log says so, older etcds are refused on the data.
+        // Once etcd logs the new cluster version, older etcd versions are refused on this data.
         wait_for(PATIENCE, "the cluster's version to be raised", || -> Result<()> {
             let log = fs_err::read_to_string(cluster.data_dir(0).join("e2d/etcd.log"))?;
             ensure!(
@@ -254,8 +255,8 @@ fn an_upgraded_etcd_goes_on() -> Result<()> {
     cluster.passed(&calm().allow(FORMER, "the old one runs until it ends"))
 }
 
-/// S4 S21: an etcd that runs is adopted as it is. What it would be given otherwise now is said by name, and is taken up
-/// when it is started again.
+/// S4 S21: a running etcd is adopted without a restart. Flags that have changed are reported by name, and take effect
+/// at its next start.
 #[test]
 fn an_adopted_etcd_says_what_it_lacks() -> Result<()> {
     let mut cluster = Cluster::new("former", EtcdVersion::V3_6, 1)?;

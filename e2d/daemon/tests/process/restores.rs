@@ -11,10 +11,10 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use std::time::{Duration, Instant};
 
-/// How long the archive is on its way: longer than the minute after which the program before gave up, each time.
+/// How long the snapshot download takes: longer than Go e2d's one-minute timeout.
 const ON_ITS_WAY: Duration = Duration::from_secs(65);
 
-/// S2 S3: an archive that comes slowly is waited for.
+/// S2 S3: a slow snapshot download does not time out.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_restore_may_take_longer_than_a_minute() -> Result<()> {
     let mut cluster = Cluster::new("slow", EtcdVersion::V3_6, 1)?;
@@ -55,7 +55,8 @@ async fn a_restore_may_take_longer_than_a_minute() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S9 S21: the whole cluster goes back to a revision, which is shown first; and from there to where it was, since that is kept.
+/// S9 S21: the cluster is restored to an earlier revision, after a dry run. It can then be restored to the later
+/// revision, because the old epoch's backups are kept.
 #[test]
 fn a_cluster_goes_back_to_a_revision_and_forth() -> Result<()> {
     let mut cluster = Cluster::new("revision", EtcdVersion::V3_6, 1)?;

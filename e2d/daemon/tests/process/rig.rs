@@ -9,17 +9,17 @@ use std::process::{Command, Output};
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
-/// How long anything may take before a test gives up.
+/// The timeout of every wait in these tests.
 pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
 
-/// A loopback address that belongs to this process, and that nobody was given before.
+/// Returns an unused loopback address. It includes the PID, so that concurrent test processes do not collide.
 fn address() -> Ipv4Addr {
     static NEXT: AtomicU8 = AtomicU8::new(128);
     let [_, _, b, c] = std::process::id().to_be_bytes();
     Ipv4Addr::new(127, NEXT.fetch_add(1, Ordering::Relaxed).max(128), b, c)
 }
 
-/// A cluster of nodes with a shared store.
+/// A cluster of nodes with a shared backup store.
 pub(crate) struct Cluster {
     s3: Option<S3Server>,
     scratch: Option<Scratch>,
@@ -36,7 +36,7 @@ struct Node {
 }
 
 impl Cluster {
-    /// Nodes that do not run yet.
+    /// Creates a cluster of `size` nodes without starting them.
     pub(crate) fn new(test: &str, version: EtcdVersion, size: usize) -> Result<Self> {
         let scratch = Scratch::new(test)?;
         let folder = scratch.path().to_owned();
@@ -47,22 +47,21 @@ impl Cluster {
         Ok(Self { s3: None, scratch: Some(scratch), folder, etcd, store, variables: Vec::new(), nodes })
     }
 
-    /// A node's address.
     pub(crate) fn address(&self, n: usize) -> Ipv4Addr {
         self.nodes[n].address
     }
 
-    /// A node's data directory.
     pub(crate) fn data_dir(&self, n: usize) -> Utf8PathBuf {
         self.folder.join(format!("n{n}"))
     }
 
-    /// Takes another store from now on.
+    /// Sets the backup store URL for later starts. An empty URL selects the default store.
     pub(crate) fn keep_backups_in(&mut self, url: &str) {
         url.clone_into(&mut self.store);
     }
 
-    /// Keeps backups in a bucket from now on, whose objects are files in the folder `store` beside the nodes', and gives the line to it.
+    /// Starts an S3 server as the backup store for later starts, and returns the proxy in front of it. The bucket's
+    /// objects are the files in the test's `store` directory.
     pub(crate) fn keep_backups_in_a_bucket(&mut self) -> Result<Proxy> {
         let scratch = self.scratch.as_ref().context("the test is over")?;
         let server = S3Server::versitygw(scratch, &self.folder, None)?;
@@ -74,32 +73,33 @@ impl Cluster {
         Ok(line)
     }
 
-    /// Takes another etcd from now on.
+    /// Selects the etcd version for later starts.
     pub(crate) fn install(&mut self, version: EtcdVersion) -> Result<()> {
         self.etcd = Parts::locate()?.etcd(version)?;
         Ok(())
     }
 
-    /// Where its programs are.
+    /// Returns the directory of the etcd binaries.
     pub(crate) fn programs(&self) -> &Utf8Path {
         &self.etcd
     }
 
-    /// Takes programs from a folder of the test's own from now on, which nothing is in yet.
+    /// Switches to a new, empty directory for the etcd binaries, and returns its path.
     pub(crate) fn own_programs(&mut self) -> Result<Utf8PathBuf> {
         self.etcd = self.folder.join("bin");
         fs_err::create_dir(&self.etcd)?;
         Ok(self.etcd.clone())
     }
 
-    /// Puts a program of a version in the place of another, as a package does: at once.
+    /// Atomically installs `version` of the binary `name` as a symlink, replacing any existing one as a package upgrade
+    /// does.
     pub(crate) fn replace(&self, name: &str, version: EtcdVersion) -> Result<()> {
         let (place, new) = (self.etcd.join(name), self.etcd.join("new"));
         std::os::unix::fs::symlink(Parts::locate()?.etcd(version)?.join(name), &new)?;
         Ok(fs_err::rename(new, place)?)
     }
 
-    /// Gives every node a variable from its next start on.
+    /// Sets an environment variable for every node, from its next start.
     pub(crate) fn set(&mut self, name: &str, value: &str) {
         self.variables.push((name.to_owned(), value.to_owned()));
     }
@@ -145,7 +145,7 @@ impl Cluster {
         self.until(n, "the backup", is_complete).map(drop)
     }
 
-    /// Starts a node with further arguments.
+    /// Starts a node with extra arguments.
     pub(crate) fn start_with(&mut self, n: usize, more: &[&str]) -> Result<()> {
         let peers: Vec<String> = self.nodes.iter().map(|node| node.address.to_string()).collect();
         let mut run = e2d();
@@ -164,12 +164,11 @@ impl Cluster {
         Ok(())
     }
 
-    /// Starts a node.
     pub(crate) fn start(&mut self, n: usize) -> Result<()> {
         self.start_with(n, &[])
     }
 
-    /// Starts all, and waits until each serves with all members, and the leader's etcd hears them all.
+    /// Starts all nodes, and waits until each serves and the leader is in contact with every member.
     pub(crate) fn serve(&mut self) -> Result<()> {
         (0..self.nodes.len()).try_for_each(|n| self.start(n))?;
         (0..self.nodes.len()).try_for_each(|n| self.serves(n))?;
@@ -180,7 +179,7 @@ impl Cluster {
         self.until(leader, "it to hear every member", hears).map(drop)
     }
 
-    /// Waits until a node serves, knows all members, and hears them if it leads.
+    /// Waits until a node serves, lists all members and, if it is the leader, is in contact with them.
     pub(crate) fn serves(&self, n: usize) -> Result<()> {
         let size = self.nodes.len();
         self.until(n, "it to serve", |status| {
@@ -191,7 +190,7 @@ impl Cluster {
         .map(drop)
     }
 
-    /// Waits until a node's status is as wanted.
+    /// Waits until a node's status satisfies `wanted`, and returns that status.
     pub(crate) fn until(&self, n: usize, what: &str, mut wanted: impl FnMut(&Value) -> bool) -> Result<Value> {
         wait_for(PATIENCE, &format!("n{n}: {what}"), || -> Result<Value> {
             let status = self.status(n)?;
@@ -200,7 +199,8 @@ impl Cluster {
         })
     }
 
-    /// Waits until `e2d status --check` opens with `health`, then checks its exit code. Returns the output.
+    /// Waits until the output of `e2d status --check` starts with `health`, then checks its exit code. Returns the
+    /// output.
     pub(crate) fn health(&self, n: usize, health: &str) -> Result<String> {
         let (text, code) = wait_for(PATIENCE, &format!("n{n}: {health}"), || -> Result<(String, Option<i32>)> {
             let output = self.run(n, &["status", "--check"])?;
@@ -219,7 +219,7 @@ impl Cluster {
         Ok(text)
     }
 
-    /// The output of `e2d why --local`, unwrapped to one line per entry.
+    /// Returns the output of `e2d why --local`, unwrapped to one line per entry.
     pub(crate) fn why(&self, n: usize, arguments: &[&str]) -> Result<String> {
         let text = self.say(n, &[&["why", "--local"], arguments].concat())?;
         Ok(text.split("\n ").map(str::trim_start).collect::<Vec<_>>().join(" "))
@@ -254,29 +254,29 @@ impl Cluster {
         Ok((String::from_utf8(output.stdout)?, errors))
     }
 
-    /// What `e2d status` says.
+    /// Returns the JSON output of `e2d status`.
     pub(crate) fn status(&self, n: usize) -> Result<Value> {
         Ok(serde_json::from_str(&self.say(n, &["status", "--output", "json"])?)?)
     }
 
-    /// Runs a verb, whatever comes of it.
+    /// Runs an e2d command against a node, without checking its exit code.
     pub(crate) fn run(&self, n: usize, words: &[&str]) -> Result<Output> {
         Ok(e2d().args(words).args(["--data-dir", self.data_dir(n).as_str()]).output()?)
     }
 
-    /// Begins a verb, with what nodes are told by variables.
+    /// Starts an e2d command in the background, with the nodes' environment variables.
     pub(crate) fn begin(&self, n: usize, words: &[&str]) -> Result<Process> {
         let mut verb = e2d();
         verb.args(words).args(["--data-dir", self.data_dir(n).as_str()]).envs(self.variables.iter().cloned());
         self.scratch.as_ref().context("the test is over")?.spawn("verb", &mut verb)
     }
 
-    /// Runs a verb that must be done, and returns what it printed.
+    /// Runs an e2d command that must succeed, and returns its stdout.
     pub(crate) fn say(&self, n: usize, words: &[&str]) -> Result<String> {
         Ok(self.outputs(n, words)?.0)
     }
 
-    /// Runs a verb that must end with this code, and returns what it complained of.
+    /// Runs an e2d command that must exit with `code`, and returns its stderr.
     pub(crate) fn refuses(&self, n: usize, code: i32, words: &[&str]) -> Result<String> {
         let output = self.run(n, words)?;
         let text = String::from_utf8_lossy(&output.stderr).into_owned();
@@ -284,7 +284,7 @@ impl Cluster {
         Ok(text)
     }
 
-    /// What etcdctl says of a node.
+    /// Runs an etcdctl command that must succeed against a node, and returns its stdout.
     pub(crate) fn etcdctl(&self, n: usize, words: &[&str]) -> Result<String> {
         let mut command = Command::new(self.etcd.join("etcdctl"));
         let endpoint = format!("http://{}:2379", self.address(n));
@@ -294,7 +294,7 @@ impl Cluster {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// The node whose etcd leads, as all say that answer.
+    /// Waits until a running node reports that it is the leader, and returns its index.
     pub(crate) fn leader(&self) -> Result<usize> {
         wait_for(PATIENCE, "a leader", || -> Result<usize> {
             for n in 0..self.nodes.len() {
@@ -306,14 +306,14 @@ impl Cluster {
         })
     }
 
-    /// Kills a node: e2d and its etcd.
+    /// Kills a node's e2d and its etcd.
     pub(crate) fn kill(&mut self, n: usize) -> Result<()> {
         self.crash(n)?;
         self.kill_etcd(n);
         Ok(())
     }
 
-    /// Kills a node's e2d alone.
+    /// Kills a node's e2d, and leaves its etcd running.
     pub(crate) fn crash(&mut self, n: usize) -> Result<()> {
         match self.nodes[n].process.take() {
             Some(mut process) => process.kill().map(drop),
@@ -321,7 +321,7 @@ impl Cluster {
         }
     }
 
-    /// Stops a node's e2d in order, and its etcd with it. Returns how it ended.
+    /// Stops a node's e2d, and thereby its etcd, with SIGTERM. Returns the exit status.
     pub(crate) fn stop(&mut self, n: usize) -> Result<std::process::ExitStatus> {
         let mut process = self.nodes[n].process.take().context("it does not run")?;
         process.terminate()?;
@@ -333,32 +333,31 @@ impl Cluster {
         self.nodes[n].process.as_mut().context("it does not run")?.signal(signal)
     }
 
-    /// Waits until a node's e2d ends by itself, and returns its exit code.
+    /// Waits until a node's e2d exits, and returns its exit code.
     pub(crate) fn ended(&mut self, n: usize) -> Result<Option<i32>> {
         let mut process = self.nodes[n].process.take().context("it does not run")?;
         Ok(process.wait(PATIENCE)?.code())
     }
 
-    /// What a node has logged.
+    /// Returns a node's e2d log.
     pub(crate) fn log(&self, n: usize) -> Result<String> {
         Ok(fs_err::read_to_string(self.folder.join(format!("n{n}.log")))?)
     }
 
-    /// The process id of a node's etcd.
+    /// Returns the PID of a node's etcd, from the `child` file in its state directory.
     pub(crate) fn etcd_pid(&self, n: usize) -> Option<i32> {
         let record = fs_err::read(self.data_dir(n).join("e2d/child")).ok()?;
         let record: Value = serde_json::from_slice(&record).ok()?;
         record["process"]["pid"].as_i64().and_then(|pid| i32::try_from(pid).ok())
     }
 
-    /// Kills a node's etcd.
     pub(crate) fn kill_etcd(&self, n: usize) {
         if let Some(pid) = self.etcd_pid(n).and_then(rustix::process::Pid::from_raw) {
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::KILL);
         }
     }
 
-    /// Stops every node in order, and passes what was logged through the gate.
+    /// Stops every node gracefully, and fails if the logs have a warning or error that `gate` does not allow.
     pub(crate) fn passed(mut self, gate: &LogGate) -> Result<()> {
         for n in 0..self.nodes.len() {
             if self.nodes[n].process.is_some() {
@@ -366,14 +365,14 @@ impl Cluster {
                 ensure!(status.success(), "n{n} ended with {status}");
             }
         }
-        // It writes below the folder for as long as it lives.
+        // Stop the S3 server first, because it writes into the scratch directory while it runs.
         drop(self.s3.take());
         self.scratch.take().context("the test is over")?.passed(gate)
     }
 }
 
 impl Drop for Cluster {
-    /// Ends the etcds: they outlive their e2d on purpose.
+    /// Kills the etcd processes, which are designed to outlive their e2d.
     fn drop(&mut self) {
         for n in 0..self.nodes.len() {
             drop(self.nodes[n].process.take());
@@ -387,7 +386,7 @@ pub(crate) fn is_waiting(status: &Value, reason: &str) -> bool {
     status["waiting"].as_array().is_some_and(|waits| waits.iter().any(|wait| wait["reason"] == reason))
 }
 
-/// The program, without the variables of the tests.
+/// Returns a command for the e2d binary, without the `E2D_*` variables of the test's environment.
 pub(crate) fn e2d() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_e2d"));
     for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {

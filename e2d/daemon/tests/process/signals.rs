@@ -7,12 +7,12 @@ use e2d_testkit::{EtcdVersion, wait_for};
 use rustix::process::Signal;
 use std::time::Duration;
 
-/// How often a node has executed its program again.
+/// Returns how many times node 0 has re-executed its binary.
 fn again(cluster: &Cluster) -> Result<usize> {
     Ok(cluster.log(0)?.matches("re-executing e2d").count())
 }
 
-/// S4: a reload executes the program that is on the disk now, in the same process; etcd runs on.
+/// S4: SIGUSR2 re-executes the installed e2d binary in the same process, and etcd keeps running.
 #[test]
 fn a_reload_leaves_etcd_alone() -> Result<()> {
     let mut cluster = Cluster::new("reload", EtcdVersion::V3_6, 1)?;
@@ -27,12 +27,12 @@ fn a_reload_leaves_etcd_alone() -> Result<()> {
         cluster.serves(0)?;
         ensure!(pid.is_some() && cluster.etcd_pid(0) == pid, "etcd was started again");
     }
-    // It is the process that it was: the next stop ends it, and its etcd.
+    // The process is still the same, so SIGTERM stops it and its etcd.
     ensure!(cluster.stop(0)?.success() && cluster.etcd_pid(0).is_none());
     cluster.passed(&calm())
 }
 
-/// S21: a daemon that hangs does not hide what its disk and its store show.
+/// S21: if the daemon hangs, `e2d status` falls back to the disk and the backup store.
 #[test]
 fn a_daemon_that_hangs_is_looked_past() -> Result<()> {
     let mut cluster = Cluster::new("hangs", EtcdVersion::V3_6, 1)?;
@@ -49,12 +49,12 @@ fn a_daemon_that_hangs_is_looked_past() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S13: a stop beside a reload ends e2d and its etcd: it is not lost with the program that was told.
+/// S13: a SIGTERM that arrives together with SIGUSR2 stops e2d and its etcd, and is not lost in a re-exec.
 #[test]
 fn a_stop_is_not_lost_around_a_reload() -> Result<()> {
     let mut cluster = Cluster::new("stop", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
-    // Both wait for a process that is frozen, and reach it at the same time.
+    // Freeze the process, so that both signals are delivered at the same time.
     for signal in [Signal::STOP, Signal::USR2, Signal::TERM, Signal::CONT] {
         cluster.signal(0, signal)?;
     }
@@ -63,7 +63,7 @@ fn a_stop_is_not_lost_around_a_reload() -> Result<()> {
     cluster.passed(&calm())
 }
 
-/// S13: nor is one that comes while the program is executed again, at whatever moment of that.
+/// S13: a SIGTERM that arrives at any point during a re-exec is not lost.
 #[test]
 fn a_stop_is_not_lost_within_a_reload() -> Result<()> {
     let mut cluster = Cluster::new("within", EtcdVersion::V3_6, 1)?;

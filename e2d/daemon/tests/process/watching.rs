@@ -8,7 +8,7 @@ use e2d_testkit::{EtcdVersion, wait_for};
 use std::io::Read as _;
 use std::process::{Child, Stdio};
 
-/// Somebody who watches, until it is dropped.
+/// A running `--watch` command, which is killed on drop.
 struct Watcher(Child);
 
 impl Watcher {
@@ -26,8 +26,8 @@ impl Drop for Watcher {
     }
 }
 
-/// S21: who watches sees each change, through a restart of the daemon too, and a file gets nothing but text. A
-/// reader that goes away ends the watch.
+/// S21: `--watch` prints each change, including across a restart of the daemon, and writes no escape sequences to a
+/// file. It exits when its reader closes the pipe.
 #[test]
 fn who_watches_sees_each_change() -> Result<()> {
     let mut cluster = Cluster::new("watch", EtcdVersion::V3_6, 1)?;

@@ -36,7 +36,7 @@ impl Executor {
         let keys = &self.context.archive_keys;
         let contents = catalogue::read(store, keys).await?;
         let listed = contents.find(id).ok_or("the snapshot is no longer in the backup store")?;
-        // Use the latest backed-up revision: the one at planning time may have been compacted.
+        // Use the latest backed-up revision, because the one at planning time may have been compacted since.
         let (archive, revision) = (&listed.archive, contents.reaches(listed));
         let held = Held::by(&self.client().await?, revision).await?;
         let dir = Folder::new(&self.context.home)?;

@@ -69,7 +69,7 @@ impl Executor {
             );
             still_leads = true;
         }
-        // The plan has already stopped the delta writer.
+        // The plan has already stopped the delta writer; wait for it to close its watch.
         let _closed = tokio::time::timeout(WATCH_CLOSE_TIMEOUT, self.watch_permit.acquire()).await;
         if matches!(why, StopReason::Reopen | StopReason::Republish) && !still_leads {
             // Killing is safe: no client was served, and the WAL is durable. If all members stopped gracefully at once,
@@ -78,7 +78,7 @@ impl Executor {
         } else {
             child.stop(STOP_TIMEOUT).await;
         }
-        // The disk may be lost before the final snapshot is taken.
+        // Upload the last writes now, because the disk may be lost before a final snapshot is taken.
         if world.stopping || matches!(why, StopReason::Sealing(_)) {
             let can_flush = changes::rest(world).is_some() || !world.policy.records_changes;
             let is_flushed = self.upload_final_delta(world).await && can_flush;
@@ -89,7 +89,6 @@ impl Executor {
         Outcome::Done
     }
 
-    /// Transfers leadership to a voter.
     pub(in crate::run) async fn move_leader(&self, successor: MemberId, planned: Moment) -> Result<(), String> {
         let client = self.client().await.map_err(|error| chain(&error))?;
         self.check_plan_age(planned)?;

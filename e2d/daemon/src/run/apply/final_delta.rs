@@ -67,7 +67,7 @@ struct Flush {
     store: Arc<dyn Store>,
     keys: Keys,
     stream: Stream,
-    /// The revision that the store is known to reach.
+    /// The latest revision that is known to be in the backup store.
     from: Revision,
     database: Utf8PathBuf,
     delta_bytes: usize,
@@ -89,7 +89,7 @@ impl Flush {
         }
     }
 
-    /// Continues after the last delta in the store, so it is safe to repeat.
+    /// Uploads the revisions after the last delta in the store. It finds that delta first, so it is safe to repeat.
     async fn attempt(&self) -> Result<Option<Revision>, FlushError> {
         // A node with nothing to flush must not wait for a store that is down.
         if matches!(self.read_delta(self.from).await, Ok(None)) {
@@ -191,7 +191,7 @@ mod tests {
     use e2d_backup::store::{Fault, MemoryStore};
     use e2d_core::id::{ClusterId, Epoch};
 
-    /// A flush of a database at revision 14, one delta per revision.
+    /// Builds a flush of a fixture database at revision 14 that writes one delta per revision.
     fn flush(store: &MemoryStore, from: i64) -> Flush {
         Flush {
             store: Arc::new(store.clone()),

@@ -50,7 +50,7 @@ impl Executor {
             None => Box::pin(self.store_copy(&**store, place, node, data, world)).await?,
         };
         let verified = self.verify(&**store, &archive, node).await;
-        // One damaged snapshot may be the store's fault.
+        // One damaged snapshot may be the store's fault, so the local data is blamed only after an earlier failure.
         if let Err(error @ Unverified::Damaged { .. }) = &verified
             && world.failures.contains_key(&Kind::Conserve)
             && say::word(world).data_fault != DataFault::None
@@ -93,7 +93,8 @@ impl Executor {
             node_id: node,
             etcd_version: status.version,
             revision: status.revision,
-            // Use the original disk's position, so that it matches this snapshot and does not appear rolled back.
+            // Record the original disk's Raft position, so that the disk matches this snapshot and does not appear
+            // rolled back.
             raft_term: data.last_term,
             raft_index: data.index,
             sealed: true,

@@ -40,7 +40,7 @@ mod tests {
     use super::*;
     use e2d_backup::store::{Fault, MemoryStore};
 
-    /// S17: a write that hangs times out, and the retry succeeds.
+    /// S17
     #[tokio::test(start_paused = true)]
     async fn a_silent_store_is_given_up() {
         let store = MemoryStore::new();

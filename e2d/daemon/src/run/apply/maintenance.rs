@@ -24,7 +24,7 @@ const DEFRAG_TIMEOUT: Duration = Duration::from_mins(30);
 struct WrongMember(MemberId, String);
 
 impl Executor {
-    /// Compacts history. Succeeds if it is already compacted further.
+    /// Compacts etcd's history up to revision `to`. Succeeds if it is already compacted further.
     pub(super) async fn compact(&self, to: Revision, planned: Moment) -> Outcome {
         self.call(planned, async |client| match client.within(COMPACT_TIMEOUT).compact(to).await {
             Err(error) if error.kind != Kind::Compacted => Err(error),

@@ -21,7 +21,8 @@ impl Executor {
         let place = world.state.place.ok_or("this node is not a cluster member")?;
         let mut pruner = self.pruner.lock().await;
         let contents = pruner.snapshots(store, &self.context.archive_keys).await?;
-        // Read this last: an epoch claimed in the meantime may need backups that appear expired.
+        // Read the lineage object after the listing: an epoch claimed in the meantime may need backups that appear
+        // expired.
         let object = lineage::read(&**store).await?.ok_or("the lineage object is missing")?;
         let (lineage, _) = Lineage::decode(&object.bytes)?;
         if (lineage.lineage, lineage.claim.nonce) != (place.lineage, place.claim) {

@@ -20,7 +20,7 @@ use tokio::task::JoinHandle;
 
 /// The timeout for completing an upload after its last byte.
 const UPLOAD_TIMEOUT: Duration = Duration::from_mins(10);
-/// How long to wait for the pump's error after the upload has ended.
+/// How long to wait for the error of `pump`, which reads from etcd, after the upload has ended.
 const PUMP_ERROR_GRACE: Duration = Duration::from_secs(1);
 /// The timeout for each chunk of etcd's snapshot stream.
 const PART_TIMEOUT: Duration = Duration::from_secs(30);
@@ -205,7 +205,7 @@ pub(super) async fn write(
     write_from(store, keys, statement, source, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
 }
 
-/// Uploads the pump's output as a snapshot, and times out if the store stalls.
+/// Uploads `source`, which the `pump` task fills, as a snapshot. Times out if the store stalls.
 async fn write_from(
     store: &dyn Store,
     keys: &Keys,
@@ -319,7 +319,7 @@ mod tests {
         }
     }
 
-    /// An upload that ends early reports its own error.
+    /// An upload that ends early reports its own error, so the writer must not add a broken pipe error.
     #[tokio::test]
     async fn what_is_taken_no_more_is_no_error() {
         let (mut sink, source) = tokio::io::duplex(1 << 20);

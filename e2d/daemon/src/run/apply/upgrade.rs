@@ -6,7 +6,7 @@ use e2d_core::rollout::Step;
 use e2d_core::time::Moment;
 use std::time::Duration;
 
-/// The time for polls to show a step's effect. Until then, the planner would repeat it.
+/// How long polls need to show a step's effect. Until then, the planner would repeat the step.
 const SETTLE: Duration = Duration::from_millis(600);
 /// etcd's leader reviews the cluster version at this interval.
 const VERSION_MONITOR: Duration = Duration::from_secs(4);

@@ -14,12 +14,12 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// A new node announces itself to the others, so they can poll slowly.
+/// The longest interval between discovery calls. A new node announces itself to the others, so they can poll slowly.
 const MAX_INTERVAL: Duration = Duration::from_mins(1);
-/// How long an incomplete answer is put down to eventual consistency.
+/// How long an incomplete result is attributed to eventual consistency before it is reported.
 const GRACE: Duration = Duration::from_secs(10);
 
-/// The file `discovery`. It is only a hint, so a damaged one is ignored.
+/// The contents of the `discovery` file in the state directory. It is only a hint, so a damaged file is ignored.
 #[derive(Default, Serialize, Deserialize)]
 struct Cache {
     addresses: BTreeSet<SocketAddr>,

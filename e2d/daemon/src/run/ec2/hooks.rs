@@ -12,9 +12,10 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// A third of the shortest timeout that a hook can have.
+/// A third of the shortest heartbeat timeout that a lifecycle hook can have.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
-/// How long a member may wait for its turn under a hook. Up to four others go first, at up to 5 minutes each.
+/// How long a member may wait for its turn to drain during a termination hook. Up to four others go first, at up to 5
+/// minutes each.
 const HOOK_GRACE: Duration = Duration::from_mins(30);
 /// Half of the two minutes of a spot interruption notice.
 const SPOT_GRACE: Duration = Duration::from_mins(1);
@@ -27,7 +28,7 @@ const REPLACEMENT_INTERVAL: Duration = Duration::from_secs(20);
 /// The lifecycle state in which termination hooks delay the replacement of the root volume.
 const REPLACEMENT_WAIT: &str = "ReplacingRootVolume:Wait";
 
-/// Where Auto Scaling is taking this instance.
+/// The lifecycle transition that Auto Scaling has announced for this instance.
 #[derive(Default)]
 struct Target {
     /// The target lifecycle state from IMDS.
@@ -61,7 +62,7 @@ async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
         if let Ok(state @ Some(_)) = imds.target_state().await
             && state != target.borrow().state
         {
-            // Hook heartbeats start before the wait.
+            // Publish the target first, so that hook heartbeats run during the wait for clients.
             target.send_modify(|target| target.state.clone_from(&state));
             if is_termination(state.as_deref()) {
                 wait_for_clients(shared).await;
@@ -124,7 +125,7 @@ async fn wait_for_clients(shared: &Shared) {
     }
 }
 
-/// Serves the hooks of each transition. A launch hook fires again when an instance returns from standby.
+/// Handles the lifecycle hooks of each transition. A launch hook fires again when an instance returns from standby.
 async fn serve_hooks(shared: &Shared, mut target: watch::Receiver<Target>, mut lifecycle: watch::Receiver<Lifecycle>) {
     if shared.context.config.health.hooks == Hooks::None {
         return;
@@ -143,10 +144,10 @@ async fn serve_hooks(shared: &Shared, mut target: watch::Receiver<Target>, mut l
     }
 }
 
-/// What the node's state asks of a hook.
+/// What to do with a lifecycle hook, given the node's state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Step {
-    /// Let it time out, so that an instance refresh to a broken image fails.
+    /// Let the hook time out, so that an instance refresh to a broken image fails.
     Ignore,
     Heartbeat,
     Complete,
@@ -183,7 +184,7 @@ async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::R
     }
 }
 
-/// Returns whether the transition needs nothing more from e2d.
+/// Heartbeats or completes the transition's hooks. Returns whether the transition needs nothing more from e2d.
 async fn apply(shared: &Shared, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
     let Some(member) = shared.session.membership().await? else { return Ok(started.elapsed() > LISTING_TIMEOUT) };
     match (transition, member.state.as_str()) {

@@ -25,7 +25,7 @@ pub(super) async fn run(shared: Arc<Shared>, mut suspects: watch::Receiver<BTree
     };
     let own = &identity.instance_id;
     shared.report(Event::Zone(identity.availability_zone.clone())).await;
-    // `--cloud-program` has its own names for machines, and its own proof.
+    // `--cloud-program` uses its own machine names and reports terminations itself.
     if has_program {
         return;
     }
@@ -56,7 +56,8 @@ async fn describe(shared: &Shared, own: &str, others: &BTreeSet<String>) -> Resu
     shared.session.client().await?.lookup(&ids).await
 }
 
-/// Converts a lookup so that an unresolved instance is never taken for an absent one, which could count as terminated.
+/// Converts a lookup into a listing. An instance that EC2 could not describe is never omitted, because an absent one
+/// could count as terminated.
 fn listing(own: &str, asked: BTreeSet<String>, lookup: Lookup) -> Result<Listing, Error> {
     let Lookup { found, unresolved } = lookup;
     if asked.iter().all(|id| unresolved.contains_key(id))
@@ -66,8 +67,9 @@ fn listing(own: &str, asked: BTreeSet<String>, lookup: Lookup) -> Result<Listing
     }
     let mut states: BTreeMap<_, _> = found.into_iter().map(|found| (found.id, found.state)).collect();
     for (id, error) in unresolved {
-        // The core requires its own instance in order to trust an absence, and a partial lookup has none. So a node in
-        // the impaired zone can still use the states of the other zones.
+        // The core trusts an absence only if this node's own instance is listed. A partial lookup has no absences, so
+        // it is safe to list that instance as running. A node in the impaired zone can then still use the states of the
+        // other zones.
         let state = if id == own { InstanceState::Running } else { InstanceState::unknown(&error.to_string()) };
         states.insert(id, state);
     }

@@ -60,7 +60,8 @@ fn describe(error: &HandshakeError) -> String {
 }
 
 impl Certificates {
-    /// Describes each address that this node connects to `peers` from, and that its peer certificate lacks.
+    /// Describes each source address that this node uses to reach `peers` and that is not a SAN of its peer
+    /// certificate.
     pub(crate) fn missing_source_addresses(
         &self,
         config: &Config,

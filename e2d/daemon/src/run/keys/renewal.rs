@@ -27,7 +27,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 const RENEW_INTERVAL: Duration = Duration::from_hours(1);
 /// How often reissuing a certificate that is not yet valid is retried.
 const REISSUE_INTERVAL: Duration = Duration::from_mins(1);
-/// The time between two polls above which the clock was stepped.
+/// A gap between two polls that exceeds this means that the clock was stepped.
 const CLOCK_STEP_SECONDS: i64 = 60;
 
 /// The inode, mtime and size of each file.

@@ -19,7 +19,7 @@ pub(super) fn rejection(seen: &Observation) -> Option<&CallError> {
     status.into_iter().chain(members).find(|error| error.kind == Kind::AuthRequired)
 }
 
-/// Returns the auth state. The revision is read first, so the result is never ahead of etcd.
+/// Returns the auth state. The auth revision is read first, so the result is never ahead of etcd.
 pub(super) async fn state(client: &Client, seen: &Observation) -> Option<AuthState> {
     let revision = seen.metrics.as_ref()?.as_ref().ok()?.auth_revision.unwrap_or_default();
     // A member that is still catching up must not report that authentication is off.

@@ -25,7 +25,7 @@ pub(in crate::run) async fn watch(context: Arc<Context>) {
     }
 }
 
-/// Returns why the cluster must not be paused, if it must not.
+/// Returns the reason to refuse a pause, if a lifecycle rule could delete the backups.
 pub(in crate::run) async fn veto_pause(context: &Context) -> Option<String> {
     check(context).await;
     let dangers = context.degraded.messages(Code::LifecycleRuleDangerous);
@@ -34,7 +34,7 @@ pub(in crate::run) async fn veto_pause(context: &Context) -> Option<String> {
     })
 }
 
-/// Updates the conditions, and returns whether the rules are known to be safe.
+/// Updates the degraded conditions, and returns whether the rules are known to be safe.
 pub(in crate::run) async fn check(context: &Context) -> bool {
     let Some(store) = &context.store else { return true };
     let report = tokio::time::timeout(CHECK_TIMEOUT, store.lifecycle_rules(context.config.snapshots.lifecycle)).await;
@@ -44,7 +44,7 @@ pub(in crate::run) async fn check(context: &Context) -> bool {
         return false;
     };
     let is_safe = report.unreadable.is_none() && report.dangers.is_empty();
-    // A danger stays known until the rules are read without it.
+    // A dangerous rule stays reported until a successful read no longer finds it.
     if report.unreadable.is_none() || !report.dangers.is_empty() {
         context.degraded.set(Code::LifecycleRuleDangerous, report.dangers);
     }

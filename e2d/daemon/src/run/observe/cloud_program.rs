@@ -23,7 +23,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(10);
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The output limit of one invocation.
 const MAX_ANSWER_BYTES: u64 = 64 * 1024;
-/// How long a failed program's stderr may stay open, which a process that it left behind can cause.
+/// How long to wait for a failed program's stderr to close. A background process that it started can keep it open.
 const STDERR_TIMEOUT: Duration = Duration::from_secs(1);
 /// The length limit of a quoted line, in characters.
 const MAX_CAUSE_CHARS: usize = 300;

@@ -41,7 +41,8 @@ struct Hash {
 }
 
 impl Hash {
-    /// Discards the hash of any other process. A failed poll is no reason to: hashing a large index can block reads.
+    /// Discards the hash if the etcd process has changed. A failed poll keeps it, because hashing a large index can
+    /// block reads.
     fn follow(&mut self, pid: Option<i32>) {
         if self.pid != pid {
             *self = Self { pid, ..Self::default() };
@@ -78,7 +79,8 @@ impl Hash {
     }
 }
 
-/// Returns whether the marker is from the restore that created this member. Hashing before it is written is wasted.
+/// Returns whether the restore marker is from the restore that created this member. Writing the marker changes the
+/// keyspace, so an earlier hash is useless.
 fn is_own_marker(marker: &str, child: &Child) -> bool {
     let token = child.flag("initial-cluster-token");
     token.is_none_or(|token| token.rsplit('-').next().is_some_and(|claim| marker.contains(claim)))

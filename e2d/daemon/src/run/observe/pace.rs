@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-/// The interval at which a fenced node learns of a newer epoch.
+/// The polling interval of a stable cluster, which bounds how soon a fenced node learns of a newer epoch.
 pub(in crate::run) const SETTLED_POLL: Duration = Duration::from_secs(30);
 const SETTLED_LIST: Duration = Duration::from_mins(10);
 const WAITING_LIST: Duration = Duration::from_mins(2);

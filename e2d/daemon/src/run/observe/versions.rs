@@ -53,7 +53,7 @@ async fn server(context: &Context, executor: &Executor) -> Option<Server> {
     Some(Server { release, cluster, storage, downgrading, legacy_auth })
 }
 
-/// When each release was last checked, and its defect.
+/// When each installed release was last checked, and why it is unusable, if it is.
 #[derive(Default)]
 struct Checks(BTreeMap<Release, (Instant, Option<String>)>);
 

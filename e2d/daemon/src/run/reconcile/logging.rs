@@ -46,7 +46,7 @@ impl Reconciler {
     pub(super) fn record(&mut self, decision: &str, act: String, outcome: String, reason: Option<String>) {
         let reasons = reason.into_iter().collect();
         let entry = Entry { at: jiff::Timestamp::now(), decision: decision.to_owned(), act, outcome, reasons };
-        // A slow disk must not block gossip, which shares this worker.
+        // A slow disk must not block gossip, which shares this Tokio worker thread.
         let written = tokio::task::block_in_place(|| self.log.journal.append(&entry));
         // Warn only once: on a full disk, every write fails.
         if let Err(error) = &written

@@ -160,7 +160,7 @@ impl Reconciler {
             self.numbers_mut().wanted = self.world.size();
         }
         let context = &self.context;
-        // The startup check covered only the default etcd.
+        // `restore_unavailable` was determined at startup, and only for the default etcd binary.
         let can_restore = self.world.binaries.usable.contains(&context.programs.known().version.into());
         let mut advice: Vec<String> = context
             .config_drift()

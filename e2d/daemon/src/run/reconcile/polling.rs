@@ -11,7 +11,8 @@ use e2d_core::report::Report;
 use e2d_core::time::Moment;
 use std::time::Duration;
 
-/// The polling interval of a member that knows no snapshot of its epoch, and so could not flush its last delta.
+/// The store polling interval of a member that knows of no snapshot in its epoch, and so could not upload its final
+/// delta.
 const AWAITING_SNAPSHOT: Duration = Duration::from_secs(1);
 /// How long after the last activity the cluster counts as idle.
 const IDLE_AFTER: Duration = Duration::from_secs(5);
@@ -34,9 +35,9 @@ pub(super) struct EtcdPolling {
 pub(super) struct StorePolling {
     /// The last requested poll. Incrementing it triggers a poll.
     pub(super) requested: u64,
-    /// Results of earlier polls are stale, and are discarded.
+    /// Polls with a lower sequence number are stale, and their results are discarded.
     pub(super) valid_from: u64,
-    /// The last lineage object from gossip that triggered a poll.
+    /// The nonce of the last gossiped lineage object that triggered a poll.
     gossiped: Option<Nonce>,
     /// The last requested poll that succeeded.
     pub(super) completed: u64,
@@ -58,8 +59,8 @@ impl StorePolling {
 impl Reconciler {
     /// Returns whether `action` must wait for a listing that started after it was planned.
     ///
-    /// A terminating member stores its last delta just before it is proved gone. A restore point chosen from an
-    /// earlier listing would miss those writes (S3).
+    /// A terminating member uploads its final delta just before its termination is confirmed. A restore point chosen
+    /// from an earlier listing would miss those writes (S3).
     pub(super) fn awaits_listing(&mut self, action: Option<&Action>) -> bool {
         let awaited = self.store_polling.awaited.take();
         if !action.is_some_and(Action::chooses_backup) || !self.is_idle(Track::Node) {

@@ -21,7 +21,7 @@ const SOON: Duration = Duration::from_hours(7 * 24);
 #[derive(Debug, Default)]
 pub(super) struct Forecast {
     growth: Growth,
-    /// The cluster that the samples belong to.
+    /// The claim of the epoch that the samples belong to.
     claim: Option<Nonce>,
     has_warned: bool,
     is_full: bool,

@@ -39,7 +39,7 @@ const GOSSIP_DELAY: Duration = Duration::from_secs(3);
 /// How long a defragmentation waits for transient obstacles, such as the previous member catching up.
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The queued requests, and the running one on each track with its reply on success.
+/// The queued requests and, for each track, the running request with the reply to send if it succeeds.
 #[derive(Debug, Default)]
 pub(super) struct Requests {
     waiting: VecDeque<Waiting>,

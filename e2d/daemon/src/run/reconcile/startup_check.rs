@@ -23,7 +23,7 @@ impl Reconciler {
             return;
         }
         let (testimony, recall) = interview::testify(&self.world, &question);
-        // A retry is already persisted.
+        // A repeated check is already persisted, so it needs no write.
         if recall == self.world.recall {
             self.gossip.answer(&incoming, &testimony).await;
             return;

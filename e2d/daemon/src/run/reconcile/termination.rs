@@ -12,13 +12,14 @@ use e2d_core::report::Report;
 use std::time::Duration;
 use tokio::sync::mpsc;
 
-/// How long the hook holds an instance whose last delta cannot be stored.
+/// How long the termination hook delays an instance whose final delta cannot be uploaded.
 const FLUSH_TIMEOUT: Duration = Duration::from_mins(10);
-/// How long a signal to exit waits for the first snapshot of an epoch.
+/// How long SIGTERM or SIGINT waits for the first snapshot of an epoch.
 const SIGNAL_GRACE: Duration = Duration::from_secs(20);
 
 impl Reconciler {
-    /// Handles SIGTERM. On EC2 the disk may go with the instance, so the last delta needs a snapshot to follow.
+    /// Handles SIGTERM and SIGINT. On EC2 the disk may be deleted with the instance, so if the epoch has no snapshot
+    /// yet, the node first waits for one as the base of its final delta.
     pub(super) fn exit(&mut self) {
         let world = &self.world;
         if !self.service.exiting
@@ -33,7 +34,7 @@ impl Reconciler {
         (self.service.exiting, self.service.reexec) = (true, false);
     }
 
-    /// Records a notice. Of two notices, the earlier deadline applies.
+    /// Records a termination notice. If there already is one, the earlier deadline applies.
     pub(super) fn notice_termination(&mut self, cause: &str, grace: Duration) {
         tracing::info!(cause, "draining this node");
         self.record("termination", format!("drain this node: {cause}"), "started".to_owned(), None);
@@ -42,7 +43,7 @@ impl Reconciler {
         self.store_polling.requested += 1;
     }
 
-    /// Publishes readiness, and starts the shutdown when it is this node's turn.
+    /// Publishes readiness to the lifecycle hook task, and starts the shutdown when it is this node's turn.
     pub(super) fn follow_lifecycle(&mut self) {
         let state = Lifecycle::Running(lifecycle::readiness(&self.world));
         self.observers.lifecycle.send_if_modified(|before| std::mem::replace(before, state) != state);
@@ -53,7 +54,8 @@ impl Reconciler {
         }
     }
 
-    /// Stores whatever the stop of etcd did not, also if etcd was down already. Returns `false` if a retry could help.
+    /// Uploads any changes that stopping etcd did not, including when etcd was already down. Returns `false` if a retry
+    /// could help.
     async fn flush(&self) -> bool {
         let world = &self.world;
         if world.state.phase != Phase::Member || !world.policy.has_store || !world.policy.records_changes {
@@ -79,7 +81,7 @@ impl Reconciler {
         is_reachable
     }
 
-    /// Releases the hook once the last delta is stored, and idles until the instance shuts down.
+    /// Releases the termination hook once the final delta is uploaded, and idles until the instance shuts down.
     ///
     /// Exiting would let a service manager restart etcd, which would then accept writes that are never backed up.
     pub(super) async fn await_shutdown(&mut self, inbox: &mut mpsc::Receiver<Event>) -> LoopExit {
@@ -93,7 +95,8 @@ impl Reconciler {
             self.publish(&Report { lines: vec![] });
             if *self.observers.lifecycle.borrow() != Lifecycle::Drained {
                 if self.flush().await {
-                    // Scaling to zero is a pause too.
+                    // Scaling to zero leaves only the backups, as a pause does, so check that no lifecycle rule deletes
+                    // them.
                     bucket_rules::check(&self.context).await;
                     tracing::info!("drained; waiting for the instance to shut down");
                     self.observers.lifecycle.send_replace(Lifecycle::Drained);

@@ -33,7 +33,7 @@ fn peer(n: u8) -> Peer {
     Peer { node, phase, etcd, alive: true, serves: Some(true), ..Peer::default() }
 }
 
-/// Applies one named change.
+/// Applies one change to `reply`, given as `name` or `name=value`.
 fn apply(reply: &mut StatusReply, change: &str) {
     let store = reply.store.as_mut().unwrap();
     let certificate = |days: i64| Certificate { not_after_seconds: days * 86_400, ..Certificate::default() };

@@ -51,7 +51,7 @@ fn long_ec2_names_and_ipv6_fit_120_columns() {
     }
     let headline = output.lines().next().unwrap();
     assert!(headline.starts_with("degraded: MemberUnsupervised: ") && headline.ends_with("..."), "{output}");
-    // Nothing but the middle of a name is lost.
+    // Only the middle of a long name is dropped; messages and URLs stay complete.
     let unwrapped = output.replace("\n            ", " ");
     let cause = health::assess(&reply, Timestamp::UNIX_EPOCH).message;
     assert!(unwrapped.contains(&long) && unwrapped.contains(&cause), "{output}");
