@@ -16,7 +16,7 @@ use zeroize::Zeroizing;
 /// The advice when e2d has no credentials.
 pub(crate) const NEEDS_CREDENTIALS: &str = "set --etcd-password-file to a file with the password of etcd's root user \
     (or of --etcd-user), or set --etcd-cert-auth, on every node";
-/// The warning for a snapshot that has authentication enabled but is behind the cluster's users and roles.
+/// The warning for a snapshot that has authentication enabled, but predates the last change to etcd's users and roles.
 pub(crate) const OLDER_USERS: &str =
     "etcd users, roles or passwords were changed after this snapshot; repeat those changes after the restore";
 const MAX_FILE_BYTES: u64 = 4096;
@@ -31,7 +31,7 @@ pub(crate) fn passwords(auth: &EtcdAuth) -> Result<Vec<Credentials>, String> {
         let mut bytes = Zeroizing::new(Vec::new());
         file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
         let password = password(&bytes).ok_or_else(|| io::Error::other("expected one line of UTF-8 text"))?;
-        // Surrounding spaces may or may not be part of the password, so both readings are tried.
+        // Surrounding spaces may or may not be part of the password, so try it both untrimmed and trimmed.
         let readings = std::iter::once(password).chain(Some(password.trim()).filter(|trimmed| *trimmed != password));
         Ok(readings
             .map(|password| Credentials { user: auth.user.clone(), password: password.into() })
@@ -44,7 +44,7 @@ pub(crate) fn passwords(auth: &EtcdAuth) -> Result<Vec<Credentials>, String> {
     Ok(all)
 }
 
-/// Returns the only line that is not blank, without a BOM.
+/// Returns the file's only non-blank line, without a BOM, or `None` if there is not exactly one.
 fn password(bytes: &[u8]) -> Option<&str> {
     let text = std::str::from_utf8(bytes).ok()?.trim_start_matches('\u{feff}');
     let mut lines = text.split(['\r', '\n']).filter(|line| !line.trim().is_empty());
@@ -68,7 +68,8 @@ pub(crate) enum InspectError {
     Damaged(String),
 }
 
-/// Reads the current inputs of the rollback check. If it applies, an unverified snapshot is downloaded into `scratch`.
+/// Reads what is needed to check whether restoring a snapshot would turn etcd authentication off. If the cluster had
+/// authentication enabled and the snapshot is unverified, downloads it into `scratch` to inspect it.
 pub(crate) async fn inspect(
     (store, keys): (&dyn Store, &Keys),
     contents: &Contents,

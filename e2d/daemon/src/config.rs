@@ -44,56 +44,56 @@ use std::time::Duration;
 use store::StoreUrl;
 use value::{Label, LogFormat, LogLevel, Size};
 
-/// Everything that `e2d run` was told.
+/// The validated configuration of `e2d run`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Config {
-    /// Where this node's data, store and programs are.
+    /// The local paths, the backup store and their credentials.
     pub site: Site,
-    /// What people call this node; `None` means the host's name.
+    /// The human-readable node name; `None` means the hostname.
     pub label: Option<Label>,
-    /// How many nodes, and where the others are.
+    /// The cluster size, and how to find the other nodes.
     pub cluster: Cluster,
-    /// Addresses and keys.
+    /// Listen addresses, TLS files and gossip keys.
     pub network: Network,
-    /// When a voter counts as dead.
+    /// Failure detection and recovery settings.
     pub health: Health,
-    /// What etcd is told.
+    /// Settings for the etcd process.
     pub etcd: Etcd,
-    /// How backups are taken.
+    /// The backup schedule.
     pub snapshots: Snapshots,
-    /// How e2d logs.
     pub log: Log,
 }
 
-/// Where this node's data, store and programs are.
+/// The settings that the daemon shares with client commands: the data directory, the backup store, the etcd binaries
+/// and their credentials.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Site {
-    /// The folder with etcd's `member` and our `e2d` in it; possibly relative.
+    /// The directory that contains etcd's `member/` and e2d's `e2d/`. It may be a relative path.
     pub data_dir: Utf8PathBuf,
-    /// A device that the folder must lie on, or a file that is there only while its disk is mounted.
+    /// The block device that must hold `data_dir`, or a marker file that exists only while that disk is mounted.
     pub data_disk: Option<Utf8PathBuf>,
-    /// Where backups go.
+    /// The backup store.
     pub store: StoreUrl,
-    /// How to get into AWS.
+    /// The AWS credentials for the backup store.
     pub aws: Login,
     /// The server-side encryption to request from S3; `None` uses the bucket's default.
     pub sse: Option<Sse>,
-    /// What backups are encrypted with.
+    /// The master keys that encrypt and decrypt backups.
     pub archive_keys: ArchiveKeys,
-    /// The authority's private key, which the program before made the key of its backups from.
+    /// The CA private key, from which Go e2d derived its backup encryption key.
     pub ca_key: Option<Utf8PathBuf>,
-    /// Which backups are kept.
+    /// The backup retention policy.
     pub keep: Rules,
-    /// The folder of etcd and etcdutl; `None` means `PATH`.
+    /// The directory of the etcd and etcdutl binaries; `None` means `PATH`.
     pub etcd_bin_dir: Option<Utf8PathBuf>,
     /// The credentials for etcd.
     pub etcd_auth: EtcdAuth,
-    /// The directory of further etcd versions.
+    /// The directory with one subdirectory per etcd release, for `e2d upgrade`.
     pub etcd_versions_dir: Utf8PathBuf,
 }
 
 impl Site {
-    /// The socket that the daemon listens on for the command line.
+    /// Returns the path of the daemon's admin socket.
     #[must_use]
     pub fn socket(&self) -> Utf8PathBuf {
         self.data_dir.join("e2d/e2d.sock")
@@ -119,18 +119,19 @@ impl EtcdAuth {
     }
 }
 
-/// What backups are encrypted with. Without files there is no key, and nothing is encrypted.
+/// The configured backup master keys. Without any, backups are not encrypted.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ArchiveKeys {
-    /// Files of random bytes. Of each kind the first may encrypt, and all decrypt.
+    /// Files of random key bytes. Of each kind of key, only the first can encrypt, and all decrypt.
     pub files: Vec<Utf8PathBuf>,
-    /// Files with a passphrase each.
+    /// Files that each contain a passphrase.
     pub passphrases: Vec<Utf8PathBuf>,
     /// Keys in AWS KMS.
     pub kms: Vec<KmsArn>,
-    /// Of which kind the one is that encrypts; `None`: of the first of these that there is.
+    /// The kind of key that encrypts new backups. `None` means the first kind that is configured, in the order file,
+    /// passphrase, KMS.
     pub by: Option<KeyKind>,
-    /// Whether new backups are encrypted, and others not taken.
+    /// Whether new backups are encrypted, and unencrypted ones are rejected.
     pub encrypts: bool,
 }
 
@@ -142,7 +143,7 @@ impl ArchiveKeys {
     }
 }
 
-/// What a master key of backups is.
+/// The kind of a backup master key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyKind {
     /// Random bytes in a file.
@@ -156,30 +157,29 @@ pub enum KeyKind {
 /// Whether new backups are encrypted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Encryption {
-    /// Not even where there is a key.
+    /// Do not encrypt, even if a key is configured.
     Off,
-    /// By the first key that there is.
+    /// Encrypt with the first configured key.
     On,
-    /// By the first key of this kind.
+    /// Encrypt with the first key of this kind.
     By(KeyKind),
 }
 
-/// How clients reach this node's etcd, as far as the configuration tells.
+/// The address and TLS files with which a client connects to this node's etcd, according to the configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reach {
-    /// Where the node's data, store and programs are.
+    /// The local paths, the backup store and their credentials.
     pub site: Site,
-    /// The address that its clients are told; `None` if it follows from the machine or is loopback.
+    /// The advertised client IP address; `None` if it is not configured, and so is auto-detected or loopback.
     pub host: Option<IpAddr>,
-    /// The port of its clients.
     pub client_port: u16,
-    /// The authority of its certificates; `None` without keys.
+    /// The CA certificate file; `None` without TLS.
     pub authority: Option<Utf8PathBuf>,
-    /// What etcd shows its clients, which may also be shown to etcd.
+    /// etcd's server certificate and key, which also allow client authentication.
     pub server: Option<KeyPair>,
 }
 
-/// How many voters there are to be, and where to look for them. More than one needs a seed or discovery.
+/// The number of voters, and how to find the other nodes. A size above one requires a seed or EC2 discovery.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Cluster {
     size: Size,
@@ -188,7 +188,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// `None` if several nodes could not find each other.
+    /// Returns `None` if the size is above one and there are no seeds.
     #[must_use]
     pub fn new(size: Size, seeds: Vec<Seed>) -> Option<Self> {
         (size == Size::One || !seeds.is_empty()).then_some(Self { size, seeds, discovery: None })
@@ -200,80 +200,81 @@ impl Cluster {
         self.discovery.as_ref()
     }
 
-    /// How many voters.
+    /// Returns the required number of voters.
     #[must_use]
     pub fn size(&self) -> Size {
         self.size
     }
 
-    /// Where to ask for other nodes; this node's own address may be among them.
+    /// Returns the gossip seed addresses, which may include this node's own.
     #[must_use]
     pub fn seeds(&self) -> &[Seed] {
         &self.seeds
     }
 }
 
-/// When a voter counts as dead, and what nobody has to order.
+/// Settings for failure detection, automatic recovery and startup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Health {
-    /// How often slow checks run, at least 1 s.
+    /// The interval between periodic health checks, at least 1 s.
     pub check_interval: Duration,
-    /// Silence in gossip and in etcd after which a voter is replaced, at least 1 s.
+    /// How long a voter must be unreachable through both gossip and etcd before it is replaced, at least 1 s.
     pub replace_after: Duration,
-    /// Whether a majority that is proved lost is given up.
+    /// Whether to recover from quorum loss automatically once the missing members are proved gone
+    /// (`--quorum-loss-policy auto`).
     pub recovers: bool,
-    /// The program that tells which machines the cloud has ended.
+    /// The executable that reports terminated instances.
     pub cloud_program: Option<Utf8PathBuf>,
     /// The Auto Scaling lifecycle hooks that e2d completes.
     pub hooks: Hooks,
     /// A path whose existence delays the drain before an Auto Scaling termination.
     pub drain_wait_file: Option<Utf8PathBuf>,
-    /// Whether a paused cluster goes on when this node starts.
+    /// Whether a paused cluster resumes when this node starts.
     pub resumes: bool,
-    /// Whether a new cluster begins with what the program before backed up.
+    /// Whether a new cluster bootstraps from the latest Go e2d backup.
     pub imports: bool,
-    /// The lineage that this cluster goes on with although its record, or the key that marked it, is lost.
+    /// The lineage to adopt when the lineage object, or the gossip key that signed it, is lost (`--lineage`).
     pub follows: Option<LineageId>,
 }
 
-/// What etcd is told.
+/// Settings for the etcd process.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Etcd {
-    /// Size of the database at which it takes no more writes, 16 MiB to 1 TiB.
+    /// The database size at which etcd raises NOSPACE and rejects writes, 16 MiB to 1 TiB.
     pub quota_bytes: u64,
-    /// Between heartbeats; `None` means etcd's own 100 ms.
+    /// The Raft heartbeat interval; `None` means etcd's default of 100 ms.
     pub heartbeat: Option<Duration>,
-    /// Before an election, at least five heartbeats; `None` means etcd's own 1 s.
+    /// The Raft election timeout, at least five heartbeats; `None` means etcd's default of 1 s.
     pub election: Option<Duration>,
-    /// What it forgets by itself.
+    /// etcd's auto-compaction mode and retention.
     pub compaction: Compaction,
-    /// What a defragmentation must gain, 1 MiB to 1 TiB; zero: none is done by itself.
+    /// The minimum reclaimable space for an automatic defragmentation, 1 MiB to 1 TiB. Zero disables it.
     pub defrag_gain_bytes: u64,
-    /// Further flags, none of which e2d sets itself.
+    /// Extra etcd flags from `--etcd-arg`. None of them is one that e2d manages.
     pub extra: Extra,
 }
 
-/// How backups are taken.
+/// The schedule of snapshots, deltas and restore drills.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Snapshots {
-    /// Between full backups, at least 1 s.
+    /// The interval between snapshots, at least 1 s.
     pub interval: Duration,
-    /// Between drills, at least 1 s; zero: none.
+    /// The interval between restore drills, at least 1 s. Zero disables them.
     pub drill_interval: Duration,
-    /// How long changes are gathered before they are stored, at least 100 ms; zero: they are not recorded.
+    /// How long changes are buffered before they are written as a delta, at least 100 ms. Zero disables deltas.
     pub delta_interval: Duration,
-    /// How many bytes of changes are stored before that, 4 KiB to 64 MiB.
+    /// The size of buffered changes that triggers a delta before `delta_interval` ends, 4 KiB to 64 MiB.
     pub delta_bytes: usize,
     /// Whether the bucket's lifecycle rules are managed or only checked.
     pub lifecycle: RuleMode,
 }
 
-/// How e2d logs.
+/// Logging settings.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Log {
-    /// How lines look; `None` means text on a terminal, JSON else.
+    /// `None` means text on a terminal, and JSON otherwise.
     pub format: Option<LogFormat>,
-    /// The least important lines that are written.
+    /// The minimum level that is logged.
     pub level: LogLevel,
 }
 

@@ -26,7 +26,8 @@ pub(crate) fn reasons() -> [String; 8] {
 pub(crate) struct Degraded(Mutex<BTreeMap<String, Vec<String>>>);
 
 impl Degraded {
-    /// Replaces the messages of a condition; none clears it. Logs when it starts, grows and ends.
+    /// Replaces the messages of a condition; an empty list clears it. Logs when the condition starts, gains a message
+    /// or ends.
     pub(crate) fn set(&self, code: impl Display, messages: impl IntoIterator<Item = String>) {
         let messages: Vec<String> = messages.into_iter().collect();
         let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);

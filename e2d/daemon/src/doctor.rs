@@ -18,7 +18,7 @@ use std::error::Error;
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Status {
     Ok,
-    /// e2d runs, with a risk.
+    /// e2d can run, but something is at risk.
     Warn,
     Fail,
 }

@@ -22,17 +22,17 @@ use std::io;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
-/// Where a drill works, in our folder of a node.
+/// The working directory of a drill, in the node's state directory.
 pub(crate) const FOLDER: &str = "drill";
-/// How long summing a keyspace up may take, and compacting one.
+/// The timeout for hashing or compacting a keyspace.
 const SUM_WITHIN: Duration = Duration::from_mins(30);
-/// The longest reason that is recorded, in characters.
+/// The maximum length of a recorded failure reason, in characters.
 const MAX_REASON: usize = 500;
-/// What is said where the machine is to blame, and not the backup.
+/// Error texts which show that the host, not the backup, caused a failure.
 const OF_THE_MACHINE: [&str; 6] =
     ["no space left", "quota exceeded", "cannot allocate memory", "out of memory", "too many open files", "signal: 9"];
 
-/// Why there is no result. It says nothing of the backup.
+/// Why a drill was inconclusive. It does not mean that the backup is damaged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum DrillError {
     #[error("another restore drill is already running on this machine")]
@@ -53,14 +53,16 @@ pub(crate) enum DrillError {
     Compaction { backup: Revision, cluster: Revision },
 }
 
-/// The folder in which one drill at a time works. It goes with this, and with all plain copies of the database in it (S19).
+/// The working directory of a drill, locked so that only one runs at a time. Dropping it deletes the directory,
+/// including the unencrypted copies of the database (S19).
 pub(crate) struct Folder {
     path: Utf8PathBuf,
     _lock: File,
 }
 
 impl Folder {
-    /// Makes it in another one, once nobody else works there. What a killed process left is removed.
+    /// Locks `home` and creates the directory in it, or fails if another drill holds the lock. Removes the leftovers of
+    /// a killed process.
     pub(crate) fn new(home: &Utf8Path) -> Result<Self, DrillError> {
         let path = home.join(FOLDER);
         let failed = |source| DrillError::Folder { folder: path.clone(), source };
@@ -73,16 +75,16 @@ impl Folder {
         Ok(Self { path, _lock: lock })
     }
 
-    /// Removes it with all that is in it. That may take a while, and holds up nobody else.
+    /// Deletes the directory on a blocking thread, because that can be slow.
     pub(crate) async fn clear(self) {
-        // It can only have been removed.
+        // The task only deletes the directory, so its result is not needed.
         let _ = tokio::task::spawn_blocking(move || drop(self)).await;
     }
 }
 
 impl Drop for Folder {
     fn drop(&mut self) {
-        // Whoever worked there was told to end, and may have written once more.
+        // Try twice: a process that was told to stop may have written one more file during the first attempt.
         if durable::remove_tree(&self.path).is_err()
             && let Err(error) = durable::remove_tree(&self.path)
         {
@@ -96,24 +98,25 @@ impl Drop for Folder {
     }
 }
 
-/// What a cluster held at a revision.
+/// The cluster's keyspace hash at a revision, and the etcd version that computed it.
 pub(crate) struct Held {
     version: String,
     hash: KvHash,
 }
 
 impl Held {
-    /// Asks one of its members.
+    /// Fetches the hash from one member.
     pub(crate) async fn by(client: &Client, revision: Revision) -> Result<Self, DrillError> {
         let failed = |source| DrillError::Cluster { revision, source };
-        // Then this member has all that the store can have.
+        // After a linearizable read, this member has applied every revision that the backup store can contain.
         client.revision(Reading::Linearizable).await.map_err(failed)?;
         let (version, hash) = client.within(SUM_WITHIN).sum(revision).await.map_err(failed)?;
         Ok(Self { version, hash })
     }
 }
 
-/// Restores a backup into a folder, starts a server on it, and compares that with what the cluster held at its revision, if that is known.
+/// Restores a backup into a directory and starts a temporary etcd on it. If the cluster's hash at the backup's revision
+/// is given, compares the restored keyspace with it.
 pub(crate) async fn drill(
     backup: Backup<'_>,
     etcd: &Program,
@@ -159,12 +162,12 @@ pub(crate) async fn drill(
     })
 }
 
-/// Whether a server holds something else at a revision than was held elsewhere.
+/// Returns whether the restored etcd's keyspace hash at `revision` differs from the cluster's.
 async fn differs(client: &Client, held: &KvHash, revision: Revision) -> Result<bool, DrillError> {
     let client = client.within(SUM_WITHIN);
     if held.compacted > Revision(0) {
         match client.compact(held.compacted).await {
-            // It was when it was archived.
+            // The snapshot was already compacted to that revision.
             Err(error) if error.kind == Kind::Compacted => {}
             other => other?,
         }
@@ -176,7 +179,7 @@ async fn differs(client: &Client, held: &KvHash, revision: Revision) -> Result<b
     Ok(hash.hash != held.hash)
 }
 
-/// Whether it is the backup that cannot be restored, by whomever.
+/// Returns whether the backup itself caused the error, so that a restore on any host would fail too.
 fn is_of_the_backup(error: &DrillError) -> bool {
     let said = chain(error).to_lowercase();
     let is_of_the_data = match error {

@@ -8,16 +8,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use tokio::sync::{Mutex, OnceCell};
 
-/// Few, because every caller polls.
+/// The number of attempts per IMDS request. It is low because every caller polls anyway.
 const IMDS_ATTEMPTS: u32 = 2;
 
-/// Clients that connect on first use, so that AWS is never in the start path (S17).
+/// The IMDS and EC2 clients. They connect on first use, so that startup never depends on AWS (S17).
 pub(crate) struct Session {
     imds: OnceCell<Imds>,
     login: Login,
     identity: OnceCell<Identity>,
     client: OnceCell<Client>,
-    /// The ids from the last complete discovery by tags.
+    /// The instance IDs from the last complete discovery by tags.
     last_tagged: Mutex<BTreeSet<String>>,
 }
 
@@ -103,7 +103,8 @@ impl Session {
         Ok(found)
     }
 
-    /// A search by tags fails during a zone outage. Then the ids come from `ec2:DescribeTags`, or from the last search.
+    /// Discovers instances by tags. That search fails during a zone outage; the instance IDs then come from
+    /// `ec2:DescribeTags`, or else from the last successful search.
     async fn with_tags(&self, tags: &[(String, String)]) -> Result<Discovered, Error> {
         let client = self.client().await?;
         let error = match client.tagged(tags).await {

@@ -24,45 +24,43 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 use tokio_rustls::TlsAcceptor;
 
-/// How many connections may be open, in all and from one address.
+/// The connection limits, in total and per address.
 const MOST_CONNECTIONS: (usize, usize) = (64, 16);
-/// How long a handshake, or the head of a request, may take.
+/// The timeout for a TLS handshake, and for reading a request's headers.
 const HEAD_WITHIN: Duration = Duration::from_secs(5);
-/// How long a connection may be open.
+/// The maximum lifetime of a connection.
 const CONNECTION_WITHIN: Duration = Duration::from_mins(5);
-/// The largest head of a request.
 const MOST_HEAD_BYTES: usize = 16 * 1024;
 
-/// Why nothing is served.
+/// A failure to bind a TCP listener.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot listen on {address}")]
 pub struct ListenError {
-    /// The address.
     pub address: SocketAddr,
-    /// What the system said.
     pub source: io::Error,
 }
 
-/// Takes an address.
+/// Binds a TCP listener.
 pub(crate) async fn listen(address: SocketAddr) -> Result<TcpListener, ListenError> {
     TcpListener::bind(address).await.map_err(|source| ListenError { address, source })
 }
 
-/// Where etcd's own metrics are. Its own door for them takes no certificate, and any that its other doors take is full access to the data.
+/// The path at which etcd's own metrics are proxied. etcd's metrics listener checks no client certificate, and a
+/// certificate that its other listeners accept gives full access to the data.
 const OF_ETCD: &str = "/metrics/etcd";
-/// How long etcd may take to say them.
+/// The timeout for scraping etcd's metrics.
 const ETCD_WITHIN: Duration = Duration::from_secs(5);
 
-/// What is served.
+/// The data sources of the HTTP endpoints.
 #[derive(Clone)]
 pub(crate) struct Shown {
-    /// What e2d knows.
+    /// The state that the reconciler last published.
     pub(crate) picture: watch::Receiver<Arc<Picture>>,
-    /// Where its etcd lives.
+    /// The data directory of the local etcd, whose metrics are proxied.
     pub(crate) data_dir: Utf8PathBuf,
 }
 
-/// Serves for ever.
+/// Serves until the task is aborted.
 pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, shown: Shown) {
     let places = Places::new(MOST_CONNECTIONS.0, MOST_CONNECTIONS.1);
     loop {
@@ -85,8 +83,8 @@ pub(crate) async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, shown
     }
 }
 
-/// The next connection for which there is a place; the others are closed. After an error, such as too many open files,
-/// the next try waits a little.
+/// Accepts the next connection that is within the connection limits, and closes those that are not. Backs off briefly
+/// after an error such as too many open files.
 pub(crate) async fn accept(listener: &TcpListener, places: &Places) -> (TcpStream, Place) {
     loop {
         match listener.accept().await {
@@ -128,7 +126,8 @@ fn is_read_only(method: &Method) -> bool {
     matches!(*method, Method::GET | Method::HEAD)
 }
 
-/// The answer to one request, with etcd's own metrics if those were asked for. Pure but for the clocks.
+/// Builds the response to one request. The caller passes etcd's own metrics if those were requested. Does no I/O except
+/// reading the clocks.
 fn respond(
     method: &Method,
     path: &str,
@@ -198,7 +197,7 @@ mod tests {
         assert_eq!(code("/healthz", &picture(true, "open", old)), 503);
     }
 
-    /// S22: what is not asked for politely costs nothing: other methods, long heads, slow talkers.
+    /// S22: other methods, oversized headers and slow clients are rejected cheaply.
     #[tokio::test(start_paused = true)]
     async fn a_bad_client_is_cut_off() {
         let (sender, picture) = watch::channel(Arc::new(picture(true, "open", Duration::ZERO)));
@@ -208,7 +207,8 @@ mod tests {
             let server = tokio::spawn(answer(server, shown.clone()));
             client.write_all(text).await.unwrap();
             let mut reply = String::new();
-            // A slow talker is cut off by the server: the clock of this test runs ahead when all wait.
+            // The server disconnects a slow client. Tokio's paused clock skips ahead to that timeout once all tasks are
+            // idle.
             client.read_to_string(&mut reply).await.unwrap();
             server.await.unwrap();
             reply.lines().next().unwrap_or_default().to_owned()
@@ -227,7 +227,7 @@ mod tests {
         drop(sender);
     }
 
-    /// S22: who holds many connections open keeps nobody at another address out.
+    /// S22: a client that holds many connections open cannot lock out clients at other addresses.
     #[tokio::test]
     async fn one_address_does_not_fill_the_door() {
         let listener = listen("[::]:0".parse().unwrap()).await.unwrap();

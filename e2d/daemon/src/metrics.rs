@@ -28,13 +28,13 @@ use tokio::time::Instant;
 /// The state that the reconciler publishes for status requests and scrapes.
 #[derive(Clone, Debug)]
 pub struct Picture {
-    /// When.
+    /// When the reconciler published it.
     pub at: Instant,
-    /// What people are shown.
+    /// The status that the admin API returns.
     pub status: StatusReply,
-    /// What is counted.
+    /// The counters and measurements behind the metrics.
     pub numbers: Arc<Numbers>,
-    /// Each decision that speaks now, and whether it `acts` or `waits`.
+    /// Each active planner decision, and whether it `acts` or `waits`.
     pub verdicts: Vec<(&'static str, &'static str)>,
 }
 
@@ -44,80 +44,80 @@ impl Default for Picture {
     }
 }
 
-/// What is counted since the process began, and what is not shown elsewhere.
+/// Counters since the process started, and measurements that the status does not include.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Numbers {
-    /// When the process began, by its clock.
+    /// The wall-clock time at which the process started.
     pub started: Timestamp,
-    /// How many members the cluster is to have.
+    /// The required cluster size.
     pub wanted: usize,
-    /// Acts that have ended, by kind and whether they were done.
+    /// The number of completed actions, by kind and whether they succeeded.
     pub acts: BTreeMap<(action::Kind, bool), u64>,
-    /// How often a decision began to speak, by decision and verdict.
+    /// How often each planner decision started acting or waiting.
     pub verdicts: BTreeMap<(&'static str, &'static str), u64>,
-    /// Looks at the store that failed.
+    /// The number of failed polls of the backup store.
     pub store_errors: u64,
-    /// How often etcd ended.
+    /// The number of etcd process exits.
     pub etcd_exits: u64,
-    /// How long the last death of a peer took to be noticed.
+    /// How long it took to detect the most recent peer failure.
     pub detection: Option<Duration>,
-    /// How long the last replacement took, from the dead member's last sign of life to its successor's vote.
+    /// The duration of the last member replacement, from the last contact with the failed member until its replacement
+    /// became a voter.
     pub replacement: Option<Duration>,
-    /// When the newest verified archive was taken, by its taker's clock.
+    /// When the latest verified snapshot was taken, by the clock of the node that took it.
     pub verified_at: Option<Timestamp>,
     /// The time span of the backups at the last poll.
     pub restorable: Option<Restorable>,
-    /// Whether changes between archives are recorded, by whichever node.
+    /// Whether deltas are enabled, whichever node writes them.
     pub records_changes: bool,
-    /// How far this node has recorded them, if it does.
+    /// How far the deltas reach, if this node writes them.
     pub changes: Option<Covered>,
-    /// The last drill, as the last look at the store showed it.
+    /// The latest restore drill, as of the last poll of the backup store.
     pub drilled: Option<Drilled>,
-    /// Archives that the last look at the store left out: there are too many.
+    /// The number of snapshots that the last poll of the backup store skipped because there are too many.
     pub left_out: u32,
-    /// Comparisons of a member's keyspace with ours that showed the same.
+    /// The number of keyspace hash comparisons in which a member matched.
     pub sums_equal: u64,
-    /// And those that showed a difference.
+    /// The number of keyspace hash comparisons in which a member differed.
     pub sums_different: u64,
-    /// Members whose keyspace differs from ours, as the leader's node.
+    /// The members whose keyspace has diverged. Only the leader's node knows them.
     pub in_doubt: BTreeSet<MemberId>,
-    /// In how long our database will be full, if that is foreseen.
+    /// The forecast time until the local database reaches its quota, if there is a forecast.
     pub full_in: Option<Duration>,
-    /// How long the last defragmentation took that this node saw to.
+    /// The duration of the last defragmentation that this node ran.
     pub defragmentation: Option<Duration>,
-    /// Why changes are not recorded; empty while they are.
+    /// Why deltas are not being written; empty while they are.
     pub not_recorded: String,
-    /// What gossip counts.
     pub gossip: Option<Counters>,
 }
 
-/// A drill that the store tells of.
+/// A restore drill that is recorded in the backup store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Drilled {
-    /// The archive that was restored for practice.
+    /// The snapshot that the drill restored.
     pub archive: ArchiveId,
-    /// Its epoch.
+    /// The snapshot's epoch.
     pub epoch: Epoch,
-    /// When, by whom, and what came of it.
+    /// The drill's time, node and result.
     pub drill: Drill,
 }
 
-/// How far the store has all changes.
+/// How far the deltas in the backup store reach without a gap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Covered {
-    /// Up to this revision.
+    /// The last revision that is backed up.
     pub through: Revision,
-    /// When that was last all that etcd had.
+    /// When the backup store last had every write.
     pub complete_at: Instant,
 }
 
-/// The metrics of a picture, for Prometheus (`OpenMetrics` text).
+/// Encodes the published state as `OpenMetrics` text for Prometheus.
 #[must_use]
 pub fn text(picture: &Picture, now: Timestamp) -> String {
     let mut registry = Registry::default();
     registry.register_collector(Box::new(Scrape(samples::of(picture, now))));
     let mut text = String::new();
-    // Writing into a string cannot fail.
+    // Writing to a string cannot fail.
     let _ = prometheus_client::encoding::text::encode(&mut text, &registry);
     text
 }
@@ -134,7 +134,7 @@ impl Collector for Scrape {
             }
             let (name, kind) = match metric.kind {
                 Kind::Gauge => (metric.name, MetricType::Gauge),
-                // The encoder adds the ending itself.
+                // The encoder appends `_total` itself.
                 Kind::Counter => (metric.name.trim_end_matches("_total"), MetricType::Counter),
             };
             let mut family = encoder.encode_descriptor(name, metric.help, None, kind)?;

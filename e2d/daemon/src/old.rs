@@ -17,7 +17,7 @@ use std::io;
 use std::sync::Arc;
 use tokio::io::AsyncRead;
 
-/// Why there is no archive of a backup. What was there before is as it was.
+/// Why a backup was not imported. Existing data is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ImportError {
     #[error("{text:?} is not a valid file, directory or bucket: {reason}")]
@@ -39,7 +39,7 @@ pub(crate) enum ImportError {
 }
 
 impl ImportError {
-    /// What the caller should do next.
+    /// Classifies the error as retryable or not.
     pub(crate) fn disposition(&self) -> Disposition {
         match self {
             Self::Find(FindError::Store(error)) => error.disposition(),
@@ -50,14 +50,14 @@ impl ImportError {
     }
 }
 
-/// A backup that can be read.
+/// An open backup to import.
 pub(crate) struct Found {
-    /// What people know it by.
+    /// The path or URL to show in messages.
     pub(crate) name: String,
     body: Box<dyn AsyncRead + Send + Unpin>,
 }
 
-/// The backups of the program before in a folder or a bucket.
+/// Opens a directory or bucket of Go e2d backups.
 pub(crate) fn shelf(url: &StoreUrl, login: &Login) -> Result<OldShelf, ImportError> {
     match url {
         StoreUrl::None => Err(ImportError::NoStore),
@@ -73,14 +73,14 @@ pub(crate) fn shelf(url: &StoreUrl, login: &Login) -> Result<OldShelf, ImportErr
     }
 }
 
-/// Opens the newest backup in a folder or a bucket.
+/// Opens the newest Go e2d backup in a directory or bucket.
 pub(crate) async fn newest(url: &StoreUrl, login: &Login) -> Result<Found, ImportError> {
     let shelf = shelf(url, login)?;
     let key = shelf.newest().await?;
     Ok(Found { name: shelf.describe(&key), body: shelf.open(&key).await?.body })
 }
 
-/// Opens what somebody named: a file, an object in a bucket, or the newest backup in a folder or a bucket.
+/// Opens the source that the operator named: a file, an S3 object, or the newest backup in a directory or bucket.
 pub(crate) async fn find(text: &str, login: &Login) -> Result<Found, ImportError> {
     let url = if text.contains("://") { text.to_owned() } else { format!("file://{text}") };
     let named = store::parse(&url);
@@ -98,7 +98,7 @@ pub(crate) async fn find(text: &str, login: &Login) -> Result<Found, ImportError
         let shelf = shelf(&above, login)?;
         match shelf.open(&key).await {
             Ok(download) => return Ok(Found { name: shelf.describe(&key), body: download.body }),
-            // Then it is a folder.
+            // There is no such object, so treat the name as a prefix.
             Err(FindError::Missing(_)) => {}
             Err(error) => return Err(error.into()),
         }
@@ -106,7 +106,8 @@ pub(crate) async fn find(text: &str, login: &Login) -> Result<Found, ImportError
     newest(&named, login).await
 }
 
-/// Makes an archive of a backup, which nobody has read back then. Its database goes through a file without a name in `scratch`.
+/// Uploads a backup as an e2d snapshot, which is not verified yet. The database is staged in an unnamed file in
+/// `scratch`.
 pub(crate) async fn import(
     mut found: Found,
     ca_key: Option<&Utf8Path>,
@@ -120,7 +121,7 @@ pub(crate) async fn import(
     let read = old::read(&mut *found.body, usable.as_ref(), scratch).await;
     let mut backup = match (read, key) {
         (Ok(backup), _) => backup,
-        // One that is not needed may be wrong.
+        // A CA key that failed to load matters only if the backup is encrypted.
         (Err(OldError::NoKey), Err(source)) => return Err(ImportError::Key { name, source }),
         (Err(source), _) => return Err(ImportError::Read { name, source }),
     };

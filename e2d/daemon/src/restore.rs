@@ -19,11 +19,11 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
-/// What a plain etcd is called and where its peers reach it, if nothing is said.
+/// etcd's default member name and peer URL.
 const NAME: &str = "default";
 const PEER_URL: &str = "http://localhost:2380";
 
-/// An archive, and a revision to which the changes that were recorded since lead.
+/// A snapshot, and the revision to reach by replaying the deltas after it.
 #[derive(Clone, Copy)]
 pub(crate) struct Backup<'a> {
     pub(crate) store: &'a Arc<dyn Store>,
@@ -34,26 +34,26 @@ pub(crate) struct Backup<'a> {
     pub(crate) is_verified: bool,
 }
 
-/// Why there is no data directory. What was there before is as it was.
+/// Why a restore created no data directory. Existing data is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum BackupError {
-    /// The archive.
     #[error("failed to download the snapshot")]
     Fetch(#[from] FetchError),
-    /// The changes.
     #[error("failed to replay deltas")]
     Replay(#[from] ReplayError),
-    /// The data directory.
+    /// Building the data directory failed.
     #[error(transparent)]
     Restore(#[from] RestoreError),
-    /// The file between them: a plain copy of the database may be left.
+    /// The temporary database could not be deleted, so an unencrypted copy may remain.
     #[error("failed to delete the temporary database")]
     File(#[source] io::Error),
 }
 
 impl Backup<'_> {
-    /// Makes the data directory of `launch`, its revision raised by `bump`. The plain database is in the file `database` meanwhile; whoever drops the
-    /// future removes it. What has come is counted in `read_bytes`.
+    /// Restores the backup into the data directory of `launch`, and bumps its revision by `bump`.
+    ///
+    /// The unencrypted database is staged in the file `database`, which the caller must remove if it drops the future.
+    /// `read_bytes` counts the downloaded bytes.
     pub(crate) async fn restore(
         &self,
         programs: &RestorePrograms,
@@ -108,7 +108,7 @@ fn merge(database: &Utf8Path, skeleton: &Utf8Path) -> io::Result<()> {
     open(database)?.merge_skeleton(&mut open(skeleton)?).map_err(to_io)?.sync_all()
 }
 
-/// Removes a file. It may be so large that nobody else should wait for that.
+/// Removes a file on a blocking thread, because deleting a large database is slow.
 async fn remove(database: &Utf8Path) -> Result<(), BackupError> {
     let database = database.to_owned();
     let removed = tokio::task::spawn_blocking(move || durable::remove(&database)).await;
@@ -119,7 +119,7 @@ pub(crate) fn milliseconds(span: Duration) -> u64 {
     u64::try_from(span.as_millis()).unwrap_or(u64::MAX)
 }
 
-/// The only member of a cluster of its own, as a plain etcd with no flags but its data directory would be.
+/// Returns the launch settings of a single-member cluster that `etcd --data-dir DIR` can start without other flags.
 pub(crate) fn alone(data_dir: &Utf8Path) -> Result<Launch, UrlError> {
     let peer: Url = PEER_URL.parse()?;
     let client: Url = "http://localhost:2379".parse()?;

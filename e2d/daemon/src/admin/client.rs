@@ -16,17 +16,13 @@ pub enum AskError {
     /// Nothing is listening on the socket.
     #[error("cannot connect to the daemon at {socket}")]
     Down {
-        /// The socket.
         socket: Utf8PathBuf,
-        /// The OS error.
         source: io::Error,
     },
     /// The socket is open, but the gRPC connection failed.
     #[error("the gRPC connection to the daemon at {socket} failed")]
     Broken {
-        /// The socket.
         socket: Utf8PathBuf,
-        /// The transport error.
         source: tonic::transport::Error,
     },
     /// The daemon returned an error.

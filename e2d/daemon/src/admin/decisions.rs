@@ -13,7 +13,7 @@ pub(super) async fn read(journal: Journal, request: DecisionsRequest) -> io::Res
     tokio::task::spawn_blocking(read).await?.map(reply)
 }
 
-/// Keeps the newest entries that fit.
+/// Builds a reply from the newest entries that fit into `MAX_BYTES`.
 fn reply(entries: Vec<Entry>) -> DecisionsReply {
     let (count, mut bytes) = (entries.len(), 0);
     let fits = |decision: &Decision| {

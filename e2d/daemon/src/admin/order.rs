@@ -8,14 +8,14 @@ use e2d_core::operator::upgrade::{Change, Overview};
 use std::time::Duration;
 use tokio::sync::oneshot;
 
-/// The requested operation.
+/// An operation that an operator can request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Order {
     /// Suspend automatic actions.
     Hold {
         /// The operator's explanation.
         reason: String,
-        /// The duration.
+        /// How long the hold lasts.
         span: Duration,
     },
     /// Release the hold.
@@ -26,7 +26,6 @@ pub enum Order {
     TakeOver,
     /// Remove a member that the operator declares lost.
     Remove {
-        /// The member to remove.
         member: MemberId,
         /// Only validate the request.
         dry_run: bool,
@@ -37,7 +36,7 @@ pub enum Order {
     Save,
     /// Pause, resume, recover or restore the cluster.
     End {
-        /// The operation.
+        /// Which of the four operations is requested.
         will: Will,
         /// Members that the operator declares permanently lost.
         lost: Vec<MemberId>,
@@ -53,7 +52,6 @@ pub enum Order {
     },
     /// Change the etcd version.
     Upgrade {
-        /// The change.
         change: Change,
         /// Only validate the request.
         dry_run: bool,
@@ -62,17 +60,15 @@ pub enum Order {
     UpgradeStatus,
     /// Resize the cluster, or drain a node.
     Resize {
-        /// The change.
         change: e2d_core::resize::Change,
         /// Only validate the request.
         dry_run: bool,
     },
 }
 
-/// An operation, its caller and its reply channel.
+/// An operator request: the operation, its caller and its reply channel.
 #[derive(Debug)]
 pub struct Request {
-    /// The operation.
     pub order: Order,
     /// The caller, for the decision log.
     pub by: String,
@@ -91,7 +87,7 @@ pub enum Answer {
         moved: bool,
         /// The leader's member ID.
         member: MemberId,
-        /// Its name.
+        /// The leader's member name.
         name: String,
     },
     /// The result of a member removal.
@@ -105,7 +101,7 @@ pub enum Answer {
     Defragmented(Defragmented),
     /// The snapshot was taken and verified.
     Saved(Receipt),
-    /// The result of a cluster-wide request.
+    /// The result of a pause, resume, recovery, restore or quarantine request.
     Ended {
         /// Whether the lineage object was written: `false` for a dry run.
         ordered: bool,
@@ -123,19 +119,18 @@ pub enum Answer {
 /// The details of a verified snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Receipt {
-    /// Its digest.
+    /// The snapshot ID, which is the digest of its manifest.
     pub id: ArchiveId,
-    /// Its name in the store.
+    /// The snapshot's name in the backup store.
     pub name: String,
-    /// Its epoch.
     pub epoch: Epoch,
     /// The revision found during verification.
     pub revision: Revision,
-    /// The number of keys.
+    /// The number of etcd keys.
     pub keys: u64,
-    /// The database's size.
+    /// The size of the database before compression.
     pub plain_bytes: u64,
-    /// Its size in the backup store.
+    /// The size in the backup store.
     pub stored_bytes: u64,
 }
 
@@ -150,11 +145,9 @@ pub enum Denial {
     Later(String),
     /// The action failed, and may have taken effect.
     Failed(String),
-    /// Another denial, with its reason code.
+    /// Wraps another error to attach a reason code.
     Coded {
-        /// The reason code.
         reason: String,
-        /// The denial.
         denial: Box<Self>,
     },
 }

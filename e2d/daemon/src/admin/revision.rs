@@ -14,7 +14,7 @@ const TIMEOUT: Duration = Duration::from_millis(500);
 
 type Read = dyn Fn() -> Pin<Box<dyn Future<Output = Option<Revision>> + Send>> + Send + Sync;
 
-/// Reads the local etcd's current revision. The default has no etcd to ask.
+/// Reads the local etcd's current revision. The default probe reads nothing.
 #[derive(Clone, Default)]
 pub struct RevisionProbe(Option<Arc<Read>>);
 
@@ -54,7 +54,7 @@ mod tests {
     use super::*;
     use crate::admin::v1::{Lineage, StatusReply, Store};
 
-    /// S21.
+    /// S21: the status reports a backup lag of zero only if etcd confirms it.
     #[tokio::test]
     async fn a_write_since_the_last_poll_counts_as_lag() {
         let status = StatusReply {

@@ -18,9 +18,7 @@ pub enum ServeError {
     /// Binding failed.
     #[error("failed to create the socket {path}")]
     Bind {
-        /// The socket.
         path: Utf8PathBuf,
-        /// The OS error.
         source: io::Error,
     },
 }

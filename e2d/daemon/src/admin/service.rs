@@ -20,7 +20,6 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tonic::transport::server::UdsConnectInfo;
 use tonic::{Response, Status};
 
-/// The shortest hold.
 const SHORTEST: Duration = Duration::from_mins(1);
 
 /// The gRPC metadata key of an error's reason code.
@@ -120,7 +119,7 @@ impl From<observe::Hold> for v1::Hold {
     }
 }
 
-/// Parses a cluster-wide request.
+/// Parses a pause, resume, recover, restore or quarantine request.
 fn end_order(request: &v1::EndRequest) -> Result<Order, Box<Status>> {
     let bad = |what: String| Box::new(invalid(what));
     let will = match request.will() {

@@ -19,7 +19,6 @@ use tokio_rustls::server::TlsStream;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::transport::server::Connected;
 
-/// How long a handshake may take.
 const HANDSHAKE_WITHIN: Duration = Duration::from_secs(5);
 /// The connection limits, in total and per address. Handshakes in progress count.
 const MOST_CONNECTIONS: (usize, usize) = (64, 16);

@@ -1,6 +1,6 @@
 //! Submits and follows the cluster-wide requests: `pause`, `resume`, `recover` and `restore --cluster`.
 //!
-//! The local daemon writes the request to the backup store, and every node carries it out. Progress is the local
+//! The local daemon writes the request to the backup store, and every node executes it. The progress shown is the local
 //! node's view.
 
 use super::exit::Failure;

@@ -64,7 +64,7 @@ impl EnvArgs {
                 }
                 of_daemon(&reply, &reach)
             }
-            // etcdctl is needed most when the daemon is broken.
+            // Fall back to the disk, because etcdctl is needed most when the daemon is broken.
             Err(_) => of_disk(&disk::recall(&reach.site.data_dir)?, &reach),
         };
         let endpoints = if endpoints.is_empty() { vec![own(&reach)] } else { endpoints };
@@ -83,7 +83,7 @@ impl EnvArgs {
     }
 }
 
-/// Client URLs of the started voters. A learner rejects most etcdctl requests.
+/// Returns the client URLs of the started voters. A learner rejects most etcdctl requests.
 fn of_daemon(reply: &StatusReply, reach: &Reach) -> Vec<String> {
     let voters = reply.members.iter().filter(|member| member.started && !member.learner);
     let url = |member: &crate::admin::v1::Member| match member.client_url.as_str() {
@@ -105,7 +105,7 @@ fn client_url(peer_url: &str, reach: &Reach) -> Option<String> {
     Some(format!("{scheme}://{host}:{}", reach.client_port))
 }
 
-/// This node's configured client URL. etcd always listens on loopback.
+/// Returns this node's configured client URL. Defaults to loopback, where etcd always listens.
 fn own(reach: &Reach) -> String {
     let scheme = if reach.authority.is_some() { "https" } else { "http" };
     let address = SocketAddr::new(reach.host.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), reach.client_port);
@@ -124,8 +124,8 @@ fn variables(endpoints: &[String], reach: &Reach) -> Result<Variables, EnvError>
     Ok(variables)
 }
 
-/// Finds the client certificate that `e2d pki gencerts` writes next to the server certificate. The latter is the
-/// fallback: it also allows client authentication.
+/// Finds the client certificate that `e2d pki gencerts` writes next to the server certificate. If there is none, the
+/// caller uses the server certificate, which also allows client authentication.
 fn of_client(server_cert: &Utf8Path) -> Option<(Utf8PathBuf, Utf8PathBuf)> {
     let pair = (server_cert.with_file_name("client.crt"), server_cert.with_file_name("client.key"));
     (pair.0.is_file() && pair.1.is_file()).then_some(pair)

@@ -14,14 +14,14 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry;
 use tracing_subscriber::{Layer, fmt};
 
-/// What the surroundings say about how lines should look.
+/// The properties of stderr that select the default log format and colours.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Surroundings {
     is_terminal: bool,
     no_color: bool,
 }
 
-/// Starts logging for a verb that is not the daemon: text, and nothing that is not wrong unless `verbose`.
+/// Starts logging for a client command: text format, and only warnings and errors unless `verbose` is set.
 pub fn start_for_client(verbose: bool) {
     let level = if verbose { LogLevel::Debug } else { LogLevel::Warn };
     start(Log { format: Some(LogFormat::Text), level });
@@ -31,10 +31,10 @@ pub fn start_for_client(verbose: bool) {
 pub fn start(log: Log) {
     let surroundings = Surroundings {
         is_terminal: io::stderr().is_terminal(),
-        // https://no-color.org: any value but the empty one.
+        // Any non-empty value disables colour (https://no-color.org).
         no_color: std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty()),
     };
-    // It fails only if logging was started before.
+    // This fails only if logging has already been started.
     let _ = tracing::subscriber::set_global_default(subscriber(log, surroundings, io::stderr));
 }
 
@@ -50,7 +50,7 @@ where
         LogLevel::Trace => LevelFilter::TRACE,
     };
     let libraries = if log.level == LogLevel::Trace { level } else { level.min(LevelFilter::WARN) };
-    // All of our crates are named e2d or e2d_*, and a target is matched by its beginning.
+    // Targets are matched by prefix, and all of e2d's crates are named `e2d` or `e2d_*`.
     let filter = Targets::new().with_default(libraries).with_target("e2d", level);
     let default = if surroundings.is_terminal { LogFormat::Text } else { LogFormat::Json };
     let layer = match log.format.unwrap_or(default) {

@@ -46,7 +46,7 @@ impl RecoverArgs {
     }
 }
 
-/// Describes each possible source of the recovery.
+/// Describes each possible data source of the recovery: this node, its peers and the backup store.
 fn survivors(status: &StatusReply) -> Vec<String> {
     let StatusReply { name, etcd, term, index, revision, .. } = status;
     let own = format!("this node: {name}, etcd {etcd}, term {term}, index {index}, revision {revision}");

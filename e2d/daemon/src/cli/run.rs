@@ -7,7 +7,7 @@ use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use std::ffi::OsString;
 
-/// The flags that were given, by the spelling that was used. Their values may be secret.
+/// The flags of `e2d run`, each under the name or alias that was used. Their values may be secret.
 #[derive(Clone, Default)]
 pub struct RunArgs {
     flags: Vec<(String, OsString)>,
@@ -20,7 +20,7 @@ impl std::fmt::Debug for RunArgs {
 }
 
 impl RunArgs {
-    /// Everything that was said: these flags, the environment, and nothing yet of the file.
+    /// Combines these flags with the environment. Does not read the configuration file.
     pub fn given(&self, verbose: bool, environment: impl IntoIterator<Item = (OsString, OsString)>) -> Given {
         let verbose = verbose.then(|| (keys::VERBOSE.decl.name.to_owned(), OsString::from("true")));
         Given::new(self.flags.iter().cloned().chain(verbose), environment)
@@ -39,8 +39,8 @@ pub(super) fn hide_in_help(arg: Arg) -> Arg {
     if is_inherited { arg.hide(true) } else { arg }
 }
 
-/// The flag for one spelling of a key. A value is any text: what it means is understood later,
-/// together with variables and the file, so that every bad value is reported in one way.
+/// Builds the flag for a key's name or one of its aliases. It accepts any text: values are parsed later, together with
+/// the environment and the file, so that all invalid values are reported in the same way.
 fn flag(key: &'static Decl, spelling: &'static str) -> Arg {
     let mut arg = Arg::new(spelling)
         .long(spelling)

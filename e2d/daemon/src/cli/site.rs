@@ -32,7 +32,7 @@ impl SiteArgs {
         config::site(&given).inspect(|_| super::print_warnings(&given))
     }
 
-    /// The daemon's socket.
+    /// Returns the path of the daemon's admin socket.
     #[must_use]
     pub fn socket(&self, site: &Site) -> Utf8PathBuf {
         self.socket.clone().unwrap_or_else(|| site.socket())
@@ -51,7 +51,8 @@ impl SiteArgs {
     }
 }
 
-/// Whether a flag, a variable or the file sets the backup store. Only the default depends on the cluster size.
+/// Returns whether a flag, a variable or the file sets the backup store. Only the default store depends on the cluster
+/// size, so this compares the stores for sizes 1 and 3.
 pub(super) fn is_store_named(
     flags: &[(String, OsString)],
     environment: &[(OsString, OsString)],

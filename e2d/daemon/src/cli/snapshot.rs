@@ -307,7 +307,8 @@ pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failu
     })
 }
 
-/// Returns the directory for temporary databases: the node's own, or else the system's.
+/// Returns the directory for temporary databases: the node's state directory if it exists, otherwise the system's
+/// temporary directory.
 pub(super) fn scratch(site: &Site) -> Utf8PathBuf {
     let home = e2d_etcd::datadir::home(&site.data_dir);
     let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());

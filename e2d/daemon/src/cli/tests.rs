@@ -14,7 +14,6 @@ fn clap_finds_nothing_wrong() {
     Cli::command().debug_assert();
 }
 
-/// Every verb has help with an example.
 #[test]
 fn every_verb_has_an_example() {
     fn check(command: &clap::Command, path: &str) {
@@ -88,7 +87,7 @@ fn a_hold_has_a_reason_and_an_end() {
     assert!(!hold(&["--reason", " ", "--for", "2h"]) && !hold(&["--reason", "x", "--for", "59s"]));
 }
 
-/// S19: arguments are printed by nobody, not even for debugging.
+/// S19: flag values are omitted even from `Debug` output.
 #[test]
 fn secrets_are_not_in_debug_output() {
     let cli = parse(&["run", "--aws-secret-key", "hunter2"]).unwrap();

@@ -10,38 +10,35 @@ use std::net::{IpAddr, SocketAddr};
 /// The longest DNS name (RFC 1035, 2.3.4).
 const LONGEST_NAME: usize = 253;
 
-/// Where a service is to listen, before the host is known.
+/// A listen address whose IP may still default to `--host`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Listen {
-    /// The address; `None` means the host's.
+    /// `None` means the `--host` address.
     pub ip: Option<IpAddr>,
-    /// The port.
     pub port: u16,
 }
 
 impl Listen {
-    /// The address when the host is known.
+    /// Returns the socket address, using `host` if no IP is set.
     #[must_use]
     pub fn on(self, host: IpAddr) -> SocketAddr {
         SocketAddr::new(self.ip.unwrap_or(host), self.port)
     }
 }
 
-/// A node to ask for others: an address or a DNS name.
+/// The host of a gossip seed: an IP address or a DNS name.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum SeedHost {
-    /// An address.
     Ip(IpAddr),
-    /// A DNS name, possibly of several nodes. It is resolved again whenever somebody is missing.
+    /// A DNS name, which may resolve to several nodes. It is resolved again whenever a node is missing.
     Name(String),
 }
 
-/// Where another node's gossip can be reached.
+/// A gossip seed: the address of another node, through which this node finds the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Seed {
-    /// Which machine, or machines.
     pub host: SeedHost,
-    /// Its gossip port.
+    /// The gossip port.
     pub port: u16,
 }
 
@@ -54,7 +51,7 @@ impl fmt::Display for Seed {
     }
 }
 
-/// Reads the address that the other nodes reach this one by.
+/// Parses the IP address that this node advertises to other nodes.
 pub fn host(text: &str) -> Result<IpAddr, Fault> {
     let ip = ip(text.trim_start_matches('[').trim_end_matches(']'))?;
     let fault = |reason| Err(Fault::with_hint(reason, "use the IP address at which other nodes reach this node"));
@@ -66,7 +63,7 @@ pub fn host(text: &str) -> Result<IpAddr, Fault> {
     }
 }
 
-/// Reads where to listen; on `default_port` where the text has none.
+/// Parses a listen address. Uses `default_port` if the text has no port.
 pub fn listen(text: &str, default_port: u16) -> Result<Listen, Fault> {
     if text.is_empty() {
         return Err(Fault::new("missing address or port"));
@@ -83,7 +80,7 @@ pub fn listen(text: &str, default_port: u16) -> Result<Listen, Fault> {
     host(name).map(|ip| Listen { ip: Some(ip), port })
 }
 
-/// Reads where another node's gossip is; `default_port` where the text has none.
+/// Parses a gossip seed address. Uses `default_port` if the text has no port.
 pub fn seed(text: &str, default_port: u16) -> Result<Seed, Fault> {
     let (name, port) = split(text)?;
     let port = port.unwrap_or(default_port);
@@ -98,7 +95,7 @@ pub fn seed(text: &str, default_port: u16) -> Result<Seed, Fault> {
             && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_')
     };
     let bare = name.strip_suffix('.').unwrap_or(name);
-    // A name of digits only is a mistyped address, and the resolver would read 10.0.1 as 10.0.0.1.
+    // A name whose last label is numeric is a mistyped IP address: the resolver would read 10.0.1 as 10.0.0.1.
     let numeric = bare.rsplit('.').next().is_some_and(|last| last.bytes().all(|b| b.is_ascii_digit()));
     if bare.len() > LONGEST_NAME || numeric || !bare.split('.').all(label) {
         return Err(Fault::new(format!("{name:?} is neither an address nor a DNS name")));
@@ -107,7 +104,7 @@ pub fn seed(text: &str, default_port: u16) -> Result<Seed, Fault> {
 }
 
 fn ip(text: &str) -> Result<IpAddr, Fault> {
-    // An IPv4 address written as IPv6 is the IPv4 address, also for the question whether it is loopback.
+    // Convert an IPv4-mapped IPv6 address to IPv4, so that loopback checks recognize it.
     text.parse::<IpAddr>().map(|ip| ip.to_canonical()).map_err(|_| Fault::new(format!("{text:?} is not an IP address")))
 }
 
@@ -204,13 +201,12 @@ mod tests {
     }
 
     proptest! {
-        /// S22: any text gives an address or a fault.
+        /// S22: no input makes the parsers panic.
         #[test]
         fn any_text_is_read_or_refused(text in "\\PC{0,40}|[0-9a-f:.\\[\\]]{0,40}") {
             let _ = (listen(&text, 1), host(&text), seed(&text, 1));
         }
 
-        /// What a seed shows is read as the same seed.
         #[test]
         fn a_shown_seed_comes_back(text in "[a-z0-9-]{1,10}(\\.[a-z0-9-]{1,10}){0,3}(:[1-9][0-9]{0,3})?|[0-9a-f:]{2,20}") {
             if let Ok(seed) = seed(&text, 7980) {

@@ -20,7 +20,7 @@ const UNITS: [(&str, u64); 10] = [
     ("TB", 1_000_000_000_000),
 ];
 
-/// Reads a whole number of bytes within `range`.
+/// Parses a byte size, and checks that it is within `range`.
 pub fn within(range: RangeInclusive<u64>, text: &str) -> Result<u64, Fault> {
     let bytes = parse(text)?;
     if bytes < *range.start() {
@@ -82,7 +82,7 @@ mod tests {
     }
 
     proptest! {
-        /// S22: any text gives a number or a fault.
+        /// S22: no input makes the parser panic.
         #[test]
         fn any_text_is_read_or_refused(text in "\\PC{0,30}|[0-9kKMGTiB ]{0,30}") {
             let _ = parse(&text);

@@ -22,12 +22,11 @@ pub enum Discovery {
 /// Which lifecycle hooks e2d completes. Other hooks belong to other software.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub enum Hooks {
-    /// Those whose name contains `e2d-launch` or `e2d-terminate`.
+    /// The hooks whose name contains `e2d-launch` or `e2d-terminate`.
     #[default]
     Auto,
-    /// None.
     None,
-    /// Those with these names.
+    /// The hooks with these names.
     Named(Vec<String>),
 }
 

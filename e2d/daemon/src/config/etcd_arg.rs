@@ -6,7 +6,7 @@
 use super::problem::Fault;
 use e2d_etcd::launch::{Extra, ExtraError};
 
-/// For flags of etcd that have a key of ours: what to use instead.
+/// Hints for the etcd flags that e2d manages and that have an e2d key to use instead.
 const INSTEAD: [(&str, &str); 19] = [
     ("advertise-client-urls", "use client-addr"),
     ("auto-compaction-mode", "use etcd-compaction"),
@@ -29,7 +29,7 @@ const INSTEAD: [(&str, &str); 19] = [
     ("trusted-ca-file", "use ca-cert"),
 ];
 
-/// Reads one `FLAG=VALUE`, and gives it back as it was.
+/// Validates one `FLAG=VALUE`, and returns it unchanged.
 pub(super) fn parse(text: &str) -> Result<String, Fault> {
     match Extra::parse([text]) {
         Ok(_) => Ok(text.to_owned()),
@@ -55,7 +55,7 @@ mod tests {
         }
     }
 
-    /// A hint would be wrong for a flag that may be given.
+    /// Every flag in the hint table must be rejected; otherwise its hint would be wrong.
     #[test]
     fn what_has_a_key_of_its_own_is_refused_with_its_name() {
         for (flag, instead) in INSTEAD {
@@ -72,7 +72,7 @@ mod tests {
     }
 
     proptest! {
-        /// S22: any text is taken or refused.
+        /// S22: no input makes the parser panic.
         #[test]
         fn any_text_is_read_or_refused(text in "\\PC{0,40}|(experimental-){0,2}[a-z-]{0,20}=.{0,5}") {
             let _ = parse(&text);

@@ -11,35 +11,35 @@ use std::path::{Path, PathBuf};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
-/// The largest file that is read, in bytes. One with every key and a page of comments has 10 kB.
+/// The size limit of the configuration file. A file with every key and a page of comments is about 10 kB.
 pub const MAX_SIZE_BYTES: u64 = 1 << 20;
 
-/// How many unknown keys are told: more of them say that it is another program's file.
+/// The maximum number of unknown keys to report. A file with more probably belongs to another application.
 const MOST_UNKNOWN: usize = 20;
 
-/// A file's name and content.
+/// The path and content of a configuration file.
 #[derive(Clone)]
 pub struct ConfigFile {
     path: PathBuf,
     text: String,
 }
 
-/// What one line of the file says about one key.
+/// One key's setting in the file.
 pub(super) struct Entry {
     pub(super) key: &'static Decl,
     pub(super) origin: Origin,
-    /// The values as text, or what is wrong with their form and how they look.
+    /// The values as text. If the TOML type is wrong, the value as it is displayed and the reason.
     pub(super) values: Result<Vec<String>, (String, &'static str)>,
 }
 
 impl ConfigFile {
-    /// A file whose content is known already.
+    /// Wraps content that is already in memory.
     #[must_use]
     pub fn new(path: impl Into<PathBuf>, text: impl Into<String>) -> Self {
         Self { path: path.into(), text: text.into() }
     }
 
-    /// Reads a file from disk.
+    /// Reads a UTF-8 file of at most `MAX_SIZE_BYTES`.
     pub fn read(path: &Path) -> Result<Self, Problem> {
         let unreadable = |source| Problem::FileUnreadable { path: path.to_owned(), source };
         let mut bytes = Vec::new();
@@ -58,7 +58,7 @@ impl ConfigFile {
         }
     }
 
-    /// What the file says, and what it says that no key understands.
+    /// Parses the file. Returns the entries of known keys, and an error for each unknown key.
     pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<Problem>), Problem> {
         let table = DeTable::parse(&self.text).map_err(|error| Problem::FileMalformed {
             origin: self.origin(error.span().unwrap_or_default()),
@@ -69,7 +69,7 @@ impl ConfigFile {
         let (mut entries, mut problems) = (Vec::new(), Vec::new());
         for (name, value) in lines {
             let text = name.get_ref().as_ref();
-            // Only for what is told: finding a line takes as long as the file is.
+            // Lazy, because finding the line number is linear in the file size.
             let origin = || self.origin(name.span());
             match keys::all().find(|key| key.name == text && key.places == Places::All) {
                 Some(key) => entries.push(Entry { key, origin: origin(), values: values(key, value) }),
@@ -109,7 +109,7 @@ impl ConfigFile {
     }
 }
 
-/// The number of the line that `text` ends in.
+/// Returns the 1-based number of the last line of `text`.
 fn last_line(text: &[u8]) -> usize {
     text.split(|byte| *byte == b'\n').count()
 }

@@ -15,7 +15,8 @@ use std::path::Path;
 
 const PREFIX: &str = "E2D_";
 
-/// Everything that was said. It may hold secrets, so it cannot be printed.
+/// The unparsed flags, environment variables and configuration file. They may contain secrets, so this type does not
+/// implement `Debug`.
 #[derive(Clone, Default)]
 pub struct Given {
     flags: Vec<(String, OsString)>,
@@ -24,11 +25,11 @@ pub struct Given {
     aws_warnings: Vec<Warning>,
 }
 
-/// The texts that were said for one key, each with its place; never empty.
+/// The unparsed values of one key, each with its origin. Never empty.
 pub(super) type Said = Vec<(String, Origin)>;
 
 impl Given {
-    /// Takes flags by the spelling that was used, without dashes, and the environment.
+    /// Collects the flags, each under the name or alias that was used and without dashes, and the `E2D_*` variables.
     pub fn new(
         flags: impl IntoIterator<Item = (String, OsString)>,
         environment: impl IntoIterator<Item = (OsString, OsString)>,
@@ -41,7 +42,7 @@ impl Given {
         Self { flags: flags.into_iter().collect(), variables, file: None, aws_warnings }
     }
 
-    /// Takes a configuration file.
+    /// Adds a configuration file.
     #[must_use]
     pub fn with_file(self, file: ConfigFile) -> Self {
         Self { file: Some(file), ..self }
@@ -55,7 +56,7 @@ impl Given {
         }
     }
 
-    /// Reads one key by flags and variables only.
+    /// Parses one key from the flags and the environment only.
     fn one<T>(&self, key: &'static Key<T>) -> Result<Option<(T, Origin)>, Problem> {
         let Some((text, origin)) = self.said_outside_the_file(&key.decl)?.and_then(|said| said.into_iter().next())
         else {
@@ -67,7 +68,7 @@ impl Given {
         }
     }
 
-    /// What the first place that says anything about `key` says.
+    /// Returns the values of `key` from the highest-precedence source that sets it.
     pub(super) fn said(&self, key: &'static Decl, entries: &[Entry]) -> Result<Option<Said>, Problem> {
         if let Some(said) = self.said_outside_the_file(key)? {
             return Ok(Some(said));
@@ -84,12 +85,12 @@ impl Given {
         }
     }
 
-    /// What the file says, if there is one, and everything in it that no key has.
+    /// Returns the file's entries, and an error for each unknown key. Both are empty without a file.
     pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<Problem>), Problem> {
         self.file.as_ref().map_or(Ok((Vec::new(), Vec::new())), ConfigFile::entries)
     }
 
-    /// Returns a warning for each value in effect that is unlikely to be meant.
+    /// Returns a warning for each effective value that is probably a mistake.
     pub(crate) fn suspicious_values(&self) -> Vec<Warning> {
         let (entries, _) = self.entries().unwrap_or_default();
         let mut warnings = Vec::new();
@@ -101,7 +102,7 @@ impl Given {
         warnings
     }
 
-    /// A warning for each variable of ours that no key has.
+    /// Returns a warning for each `E2D_*` variable that matches no key.
     pub(super) fn unknown_variables(&self) -> Vec<Warning> {
         let known: Vec<String> = keys::all().flat_map(Decl::variables).collect();
         let names = self.variables.iter().map(|(name, _)| name.to_string_lossy());
@@ -146,7 +147,7 @@ fn text(key: &'static Decl, value: &OsStr, origin: Origin) -> Result<String, Pro
     }
 }
 
-/// Two spellings of a key that takes one value must say the same.
+/// Rejects a single-valued key that is set more than once with different values, for example through an alias.
 fn agree(key: &'static Decl, said: Said) -> Result<Said, Problem> {
     let differs = said.iter().find(|(text, _)| *text != said[0].0);
     match differs {
@@ -157,8 +158,8 @@ fn agree(key: &'static Decl, said: Said) -> Result<Said, Problem> {
     }
 }
 
-/// Separates the items of lists. An empty item is dropped, so that a comma at the end does no harm; a
-/// list of nothing stays an empty text, for the key's parser to refuse.
+/// Splits list values into items. Empty items are dropped, so that a trailing comma is harmless. If all items are
+/// empty, they are kept, so that the key's parser rejects them.
 fn split(key: &'static Decl, said: &Said) -> Said {
     let separate = |(text, origin): &(String, Origin)| -> Said {
         let items: Vec<&str> = match (key.shape, origin) {

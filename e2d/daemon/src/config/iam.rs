@@ -66,7 +66,8 @@ fn discovery(config: &Draft, partition: &str, groups: &[String]) -> Vec<Value> {
     statements
 }
 
-/// An alias ARN as the resource would grant nothing on the key behind it.
+/// Builds the statement for a KMS key. An alias ARN as the resource grants nothing on the key behind it, so an alias
+/// becomes a `kms:ResourceAliases` condition.
 fn kms(sid: &str, actions: &[&str], arn: &str) -> Value {
     let Some((account, alias)) = arn.split_once(":alias/") else { return allow(sid, actions, &[literal(arn)]) };
     let mut statement = allow(sid, actions, &[format!("{}:key/*", literal(account))]);

@@ -9,26 +9,19 @@ use std::fmt::Write as _;
 /// The heading under which a key is listed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Section {
-    /// This machine.
     Node,
-    /// The nodes together.
     Cluster,
-    /// Addresses.
     Network,
-    /// Keys and certificates.
     Security,
-    /// The supervised program.
     Etcd,
-    /// Backups.
     Snapshots,
-    /// What was a key of the old program and is refused.
+    /// Go e2d's keys for removed features. Setting one is an error.
     Refused,
-    /// What e2d tells about itself.
     Log,
 }
 
 impl Section {
-    /// All, in the order of the reference page.
+    /// All sections, in the order of the reference page.
     pub const ALL: [Self; 8] = [
         Self::Node,
         Self::Cluster,
@@ -40,7 +33,6 @@ impl Section {
         Self::Refused,
     ];
 
-    /// The heading.
     #[must_use]
     pub fn title(self) -> &'static str {
         match self {
@@ -56,44 +48,41 @@ impl Section {
     }
 }
 
-/// How many values a key takes, and how they are told apart.
+/// How many values a key takes, and how they are separated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Shape {
-    /// True or false; the flag alone means true.
+    /// A boolean; the flag without a value means true.
     Switch,
-    /// One value.
     One,
-    /// A list: the flag may be repeated, and commas separate.
+    /// A comma-separated list. The flag is repeatable.
     Commas,
-    /// A list: the flag may be repeated, and spaces separate in a variable only, because the values
-    /// themselves may hold commas.
+    /// A list whose values may contain commas. The flag is repeatable, and the environment variable is split at
+    /// whitespace.
     Words,
 }
 
-/// Where a key may be said.
+/// The sources from which a key can be set.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Places {
-    /// By flag, variable and file.
+    /// A flag, an environment variable or the configuration file.
     All,
-    /// By flag and variable: it is needed to find the file.
+    /// A flag or an environment variable, because the key is needed to find the file.
     NotFile,
-    /// By flag only.
     FlagOnly,
 }
 
-/// What a key is when nobody says it.
+/// The default value of a key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Default {
-    /// This text, read like any other.
+    /// A fixed value, which is parsed like any other.
     Text(&'static str),
-    /// Found from other keys or from the machine, as described.
+    /// Derived from other keys or from the host. The text describes how.
     Found(&'static str),
-    /// Nothing.
     None,
 }
 
 impl Default {
-    /// As the reference page shows it.
+    /// Returns the default as the reference page shows it.
     #[must_use]
     pub fn shown(self) -> &'static str {
         match self {
@@ -103,54 +92,51 @@ impl Default {
     }
 }
 
-/// Whether a key does something.
+/// Whether a key is supported.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Effect {
-    /// It does.
+    /// Supported.
     Works,
-    /// What it asks for comes with a later version; until then it is refused with this hint.
+    /// Not supported yet. Setting the key is an error with this hint.
     Later(&'static str),
-    /// What it asked for is gone for good; it is refused with this hint.
+    /// The feature was removed. Setting the key is an error with this hint.
     Gone(&'static str),
 }
 
-/// All that is said about one key.
+/// The declaration of a configuration key: its names, default and documentation.
 #[derive(Debug, Clone, Copy)]
 pub struct Decl {
-    /// The flag without its dashes, and the key in the file.
+    /// The flag name without dashes, which is also the key in the file.
     pub name: &'static str,
     /// A one-letter flag.
     pub short: Option<char>,
-    /// Further spellings of the flag, from the old program.
+    /// Aliases of the flag, for compatibility with Go e2d.
     pub old_names: &'static [&'static str],
-    /// What the value is called in help.
+    /// The value's placeholder in help, such as `FILE`.
     pub value_name: &'static str,
-    /// How many values.
     pub shape: Shape,
-    /// Where it may be said.
+    /// The sources from which the key can be set.
     pub places: Places,
-    /// What it is otherwise.
     pub default: Default,
-    /// What the old program had; `None` for a key that it did not have.
+    /// Go e2d's default; `None` if Go e2d had no such key.
     pub old_default: Option<&'static str>,
-    /// Its heading.
     pub section: Section,
-    /// One sentence without a full stop.
+    /// The one-sentence summary, without a full stop.
     pub help: &'static str,
-    /// Further sentences.
+    /// Further sentences for the long help and the reference page.
     pub detail: &'static str,
-    /// What values are allowed, as half a sentence.
+    /// A phrase that describes the allowed values.
     pub allowed: &'static str,
-    /// A good value.
+    /// An example of a valid value.
     pub example: &'static str,
-    /// Whether it does something.
+    /// Whether the key is supported.
     pub effect: Effect,
-    /// Whether its value may never be shown.
+    /// Whether the value must be hidden in all messages.
     pub secret: bool,
 }
 
 impl Decl {
-    /// A key with one value, said anywhere, without default, new in this program.
+    /// Declares a single-valued key that any source can set, with no default and no Go e2d equivalent.
     #[must_use]
     pub const fn new(section: Section, name: &'static str, value_name: &'static str, help: &'static str) -> Self {
         Self {
@@ -179,42 +165,42 @@ impl Decl {
         self
     }
 
-    /// Adds spellings from the old program.
+    /// Adds Go e2d's names for the flag as aliases.
     #[must_use]
     pub const fn old_names(mut self, names: &'static [&'static str]) -> Self {
         self.old_names = names;
         self
     }
 
-    /// Sets how many values it takes.
+    /// Sets how many values the key takes.
     #[must_use]
     pub const fn shape(mut self, shape: Shape) -> Self {
         self.shape = shape;
         self
     }
 
-    /// Sets where it may be said.
+    /// Sets the sources from which the key can be set.
     #[must_use]
     pub const fn places(mut self, places: Places) -> Self {
         self.places = places;
         self
     }
 
-    /// Sets the default, as text that is read like any other.
+    /// Sets a fixed default, which is parsed like any other value.
     #[must_use]
     pub const fn default(mut self, text: &'static str) -> Self {
         self.default = Default::Text(text);
         self
     }
 
-    /// Describes a default that depends on other things.
+    /// Describes a default that is derived from other keys or from the host.
     #[must_use]
     pub const fn found(mut self, how: &'static str) -> Self {
         self.default = Default::Found(how);
         self
     }
 
-    /// Says what the old program had.
+    /// Documents Go e2d's default.
     #[must_use]
     pub const fn old_default(mut self, text: &'static str) -> Self {
         self.old_default = Some(text);
@@ -228,7 +214,7 @@ impl Decl {
         self
     }
 
-    /// Says which values are allowed, with an example.
+    /// Documents the allowed values, with an example.
     #[must_use]
     pub const fn allowed(mut self, allowed: &'static str, example: &'static str) -> Self {
         self.allowed = allowed;
@@ -236,51 +222,51 @@ impl Decl {
         self
     }
 
-    /// Says that it does nothing yet, or no longer.
+    /// Marks the key as not supported yet, or as removed.
     #[must_use]
     pub const fn effect(mut self, effect: Effect) -> Self {
         self.effect = effect;
         self
     }
 
-    /// Keeps its value out of every message.
+    /// Hides the key's value in all messages.
     #[must_use]
     pub const fn secret(mut self) -> Self {
         self.secret = true;
         self
     }
 
-    /// Finishes the declaration with the function that reads one value.
+    /// Completes the declaration with the parser for one value.
     #[must_use]
     pub const fn read_by<T>(self, parse: fn(&str) -> Result<T, Fault>) -> Key<T> {
         Key { decl: self, parse }
     }
 
-    /// Every spelling of the flag, without dashes.
+    /// Returns the flag's name and its aliases, without dashes.
     pub fn flags(&self) -> impl Iterator<Item = &'static str> + use<> {
         let (name, old_names) = (self.name, self.old_names);
         std::iter::once(name).chain(old_names.iter().copied())
     }
 
-    /// Every variable, the newest spelling first; none if it is only a flag.
+    /// Returns the names of the key's environment variables, the current name first. A flag-only key has none.
     pub fn variables(&self) -> impl Iterator<Item = String> + use<> {
         let count = if self.places == Places::FlagOnly { 0 } else { usize::MAX };
         self.flags().take(count).map(|flag| format!("E2D_{}", flag.replace('-', "_").to_ascii_uppercase()))
     }
 
-    /// Whether it is true or false.
+    /// Returns whether the key is a boolean.
     #[must_use]
     pub fn is_switch(&self) -> bool {
         self.shape == Shape::Switch
     }
 
-    /// Whether it takes several values.
+    /// Returns whether the key takes several values.
     #[must_use]
     pub fn is_list(&self) -> bool {
         matches!(self.shape, Shape::Commas | Shape::Words)
     }
 
-    /// The line of the file that sets it to `value`.
+    /// Returns the TOML line that sets the key to `value`.
     #[must_use]
     pub fn file_line(&self, value: &str) -> String {
         let name = self.name;
@@ -293,7 +279,7 @@ impl Decl {
         }
     }
 
-    /// What `--help` shows below the sentence.
+    /// Returns the key's text for `--help`: the summary, details, allowed values, default and variables.
     #[must_use]
     pub fn long_help(&self) -> String {
         let mut text = format!("{}.", self.help);
@@ -321,11 +307,10 @@ impl Decl {
     }
 }
 
-/// A declared key, and how one value of it is read.
+/// A key's declaration and its parser.
 #[derive(Debug)]
 pub struct Key<T> {
-    /// What is said about it.
     pub decl: Decl,
-    /// Reads one value. It has no effect but its result.
+    /// Parses one value, without side effects.
     pub parse: fn(&str) -> Result<T, Fault>,
 }

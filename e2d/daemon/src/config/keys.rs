@@ -23,18 +23,18 @@ pub use snapshots::*;
 
 use super::key::{Decl, Key};
 
-/// Declares the keys of one file and lists them, so that a key cannot be declared and not listed.
+/// Declares one module's keys and collects them in `TABLE`, so that no declared key can be missing from it.
 macro_rules! table {
     ($($(#[$doc:meta])* $name:ident: $read:ty = $key:expr;)+) => {
         $($(#[$doc])* pub static $name: Key<$read> = $key;)+
 
-        /// This file's part of the table.
+        /// The keys that this module declares.
         pub(super) static TABLE: &[&Decl] = &[$(&$name.decl),+];
     };
 }
 use table;
 
-/// Every key, in the order of the reference page.
+/// Returns every key, in the order of the reference page.
 pub fn all() -> impl Iterator<Item = &'static Decl> {
     [
         node::TABLE,
@@ -51,5 +51,5 @@ pub fn all() -> impl Iterator<Item = &'static Decl> {
     .copied()
 }
 
-/// The keys without any effect: to say one is to be refused, unless it says what is so anyway.
+/// The keys that have no effect. Setting one is an error, unless the value matches e2d's fixed behaviour.
 pub static UNSUPPORTED: &[&Key<()>] = &[&SNAPSHOT_COMPRESSION, &DO_ACCESS_TOKEN, &DO_SPACES_KEY, &DO_SPACES_SECRET];

@@ -13,49 +13,48 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 /// A certificate and its private key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct KeyPair {
-    /// A file of PEM certificates, the leaf first.
+    /// A PEM file with the certificate chain, leaf first.
     pub cert: Utf8PathBuf,
-    /// A file with the private key, in PEM.
+    /// A PEM file with the private key.
     pub key: Utf8PathBuf,
 }
 
-/// Where gossip's keys come from.
+/// The sources of the gossip encryption keys.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct GossipKeys {
-    /// Seals what this node sends, and opens.
+    /// The primary key, which encrypts outgoing packets and decrypts incoming ones.
     pub seal: SecretSource,
-    /// Only opens, while keys rotate.
+    /// A second key that only decrypts, for use during a key rotation.
     pub open: Option<SecretSource>,
 }
 
-/// The files of mutual TLS and of gossip.
+/// The files for mutual TLS and gossip encryption.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Keys {
-    /// Certificates of the etcd authority.
+    /// The etcd CA bundle.
     pub ca_cert: Utf8PathBuf,
-    /// Its private key, with which this node renews its certificates.
+    /// The CA private key, with which this node renews its certificates.
     pub ca_key: Option<Utf8PathBuf>,
-    /// Towards etcd's clients and the admin API's.
+    /// The certificate for etcd's client port and the admin API.
     pub server: KeyPair,
-    /// Among etcd's peers.
+    /// The certificate for etcd peer traffic.
     pub peer: KeyPair,
-    /// Gossip.
     pub gossip: GossipKeys,
 }
 
-/// How this node is protected.
+/// How this node's listeners are protected.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Security {
-    /// No keys: nobody but this machine can reach it.
+    /// No TLS, and every listener is on loopback.
     Loopback,
-    /// No keys, and the operator accepts that everybody can reach it.
+    /// No TLS, and `--insecure` allows listeners on any address.
     Insecure,
-    /// Gossip is sealed; etcd and the admin API take mutual TLS.
+    /// Gossip is encrypted, and etcd and the admin API require mutual TLS.
     Keys(Box<Keys>),
 }
 
 impl Security {
-    /// The files of keys, if there are any.
+    /// Returns the key files, if TLS is configured.
     #[must_use]
     pub fn keys(&self) -> Option<&Keys> {
         match self {
@@ -68,27 +67,27 @@ impl Security {
 /// How metrics are served.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum MetricsTransport {
-    /// HTTP.
+    /// Plain HTTP.
     Plain,
-    /// HTTPS that asks for a client's certificate.
+    /// HTTPS with a required client certificate.
     MutualTls,
 }
 
-/// A service's address, and what is to blame for it.
+/// A listener's resolved address, and the setting to name in an error about it.
 #[derive(Debug, Clone)]
 pub(super) struct Place {
-    /// The service's key.
+    /// The listener's own key, such as `client-addr`.
     pub(super) service: &'static Decl,
-    /// The key that its host was said by: its own or `host`.
+    /// The key that set the IP address, which is the listener's own or `host`, and where it was set.
     pub(super) blame: (&'static Decl, Origin),
     pub(super) address: SocketAddr,
 }
 
-/// The five services, in this order.
+/// The keys of the five listeners, in the order of `Network::addresses`.
 pub(super) const SERVICES: [&super::key::Key<super::address::Listen>; 5] =
     [&keys::CLIENT_ADDR, &keys::PEER_ADDR, &keys::GOSSIP_ADDR, &keys::ADMIN_ADDR, &keys::METRICS_ADDR];
 
-/// Every address of this node, closed by default.
+/// This node's validated addresses and security settings.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Network {
     host: IpAddr,
@@ -98,7 +97,7 @@ pub struct Network {
 }
 
 impl Network {
-    /// Checks that nothing is open that should not be, and that no two services share an address.
+    /// Checks that no listener is beyond loopback without TLS or `--insecure`, and that no two share an address.
     pub(super) fn new(
         host: IpAddr,
         places: &[Place; 5],
@@ -127,55 +126,54 @@ impl Network {
         })
     }
 
-    /// The address that the other nodes reach this one by.
+    /// Returns the IP address that this node advertises to other nodes.
     #[must_use]
     pub fn host(&self) -> IpAddr {
         self.host
     }
 
-    /// Where etcd's clients are told to go.
+    /// Returns etcd's advertised client address.
     #[must_use]
     pub fn client(&self) -> SocketAddr {
         self.addresses[0]
     }
 
-    /// Where etcd listens for clients: on [`Self::client`], and on 127.0.0.1 if that is not loopback.
+    /// Returns etcd's client listen addresses: [`Self::client`], and also 127.0.0.1 if that is not loopback.
     #[must_use]
     pub fn client_listen(&self) -> Vec<SocketAddr> {
         client_listen(self.client())
     }
 
-    /// Where etcd's peers reach it.
+    /// Returns etcd's peer address.
     #[must_use]
     pub fn peer(&self) -> SocketAddr {
         self.addresses[1]
     }
 
-    /// Where gossip listens, by UDP and TCP.
+    /// Returns the gossip listen address, for both UDP and TCP.
     #[must_use]
     pub fn gossip(&self) -> SocketAddr {
         self.addresses[2]
     }
 
-    /// Where the admin API listens.
+    /// Returns the admin API's TCP listen address.
     #[must_use]
     pub fn admin(&self) -> SocketAddr {
         self.addresses[3]
     }
 
-    /// Where metrics are served.
+    /// Returns the metrics listen address.
     #[must_use]
     pub fn metrics(&self) -> SocketAddr {
         self.addresses[4]
     }
 
-    /// How metrics are served.
     #[must_use]
     pub fn metrics_transport(&self) -> MetricsTransport {
         self.metrics_transport
     }
 
-    /// How all but metrics are protected.
+    /// Returns how the listeners other than metrics are protected.
     #[must_use]
     pub fn security(&self) -> &Security {
         &self.security
@@ -187,7 +185,7 @@ fn client_listen(client: SocketAddr) -> Vec<SocketAddr> {
     if client.ip().is_loopback() { vec![client] } else { vec![client, local] }
 }
 
-/// One problem for each key that opens something, however many services it opens.
+/// Returns one error for each key that sets a non-loopback address, however many listeners use that address.
 fn beyond_loopback(places: &[Place]) -> Vec<Problem> {
     let mut blamed: Vec<&'static str> = Vec::new();
     let mut problems = Vec::new();

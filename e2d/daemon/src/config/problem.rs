@@ -10,50 +10,50 @@ use e2d_terminal::stray;
 use std::fmt;
 use std::path::PathBuf;
 
-/// The longest value that is repeated in a message, in characters.
+/// The maximum number of characters of a value that a message quotes.
 const SHOWN_CHARS: usize = 200;
 
-/// What a parser has to say about one text. It never holds the text of a secret.
+/// Why a parser rejected a value. Never contains a secret.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Fault {
-    /// What is wrong, as half a sentence.
+    /// What is wrong, as a phrase to embed in a message.
     pub reason: String,
-    /// What to do instead; `None` where the key's declaration says it.
+    /// How to fix it; `None` to derive the hint from the key's declaration.
     pub hint: Option<String>,
-    /// Whether the text is well-formed but asks for what this version does not do.
+    /// Whether the value is well-formed, but asks for something that this version does not support.
     pub unsupported: bool,
 }
 
 impl Fault {
-    /// The text is not one of those that are allowed.
+    /// Creates the error for an invalid value.
     #[must_use]
     pub fn new(reason: impl Into<String>) -> Self {
         Self { reason: reason.into(), hint: None, unsupported: false }
     }
 
-    /// The text is not allowed, and the key's example would not help.
+    /// Creates the error for an invalid value, with a hint that replaces the key's example.
     #[must_use]
     pub fn with_hint(reason: impl Into<String>, hint: impl Into<String>) -> Self {
         Self { reason: reason.into(), hint: Some(hint.into()), unsupported: false }
     }
 
-    /// The text asks for what this version does not do. It is refused, never ignored.
+    /// Creates the error for a value that this version does not support. Such a value is rejected, never ignored.
     #[must_use]
     pub fn unsupported(reason: impl Into<String>) -> Self {
         Self { reason: reason.into(), hint: None, unsupported: true }
     }
 }
 
-/// Where a value was said.
+/// Where a value was set.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Origin {
-    /// A flag, by the spelling that was used.
+    /// A flag, by the name or alias that was used.
     Flag(String),
     /// An environment variable.
     Variable(String),
-    /// A line of the configuration file; the first is 1.
+    /// The configuration file and a 1-based line number.
     File(PathBuf, usize),
-    /// Nowhere: it is the default.
+    /// The key's default.
     Default,
 }
 
@@ -68,149 +68,119 @@ impl fmt::Display for Origin {
     }
 }
 
-/// One thing that is wrong. Nothing was started or changed.
+/// One configuration error. Nothing was started or changed.
 #[derive(Debug, thiserror::Error)]
 pub enum Problem {
-    /// A value that its key does not take.
+    /// A value is invalid for its key.
     #[error("{key} = {shown} ({origin}): {reason}; allowed: {allowed}", key = key.name, allowed = key.allowed)]
     BadValue {
-        /// Whose value.
         key: &'static Decl,
-        /// Where it was said.
         origin: Origin,
-        /// The value as it may be shown.
+        /// The value, quoted and with secrets hidden.
         shown: String,
-        /// What is wrong with it.
         reason: String,
-        /// What to do instead.
         hint: String,
     },
-    /// A value that asks for what this version does not do.
+    /// A value asks for something that this version does not support.
     #[error("{key} = {shown} ({origin}) is not supported: {reason}", key = key.name)]
     Unsupported {
-        /// Whose value.
         key: &'static Decl,
-        /// Where it was said.
         origin: Origin,
-        /// The value as it may be shown.
+        /// The value, quoted and with secrets hidden.
         shown: String,
-        /// Why it is refused.
         reason: String,
-        /// What to do instead.
         hint: String,
     },
-    /// Two spellings of one key, at the same place, with different values.
+    /// A key is set twice in the same source with different values, for example through an alias.
     #[error("{key} has conflicting values from {first} and {second}", key = key.name)]
     Conflict {
-        /// Which key.
         key: &'static Decl,
-        /// Where it was said first.
         first: Origin,
-        /// Where it was said again.
         second: Origin,
     },
-    /// The file has a key that does not exist.
+    /// The configuration file has an unknown key.
     #[error("unknown key {name} ({origin})")]
     UnknownKey {
-        /// The key as it stands in the file.
+        /// The key as written in the file.
         name: String,
-        /// Its line.
         origin: Origin,
-        /// What to do about it.
         hint: String,
     },
     /// The configuration file could not be read.
     #[error("cannot read configuration file {}", path.display())]
     FileUnreadable {
-        /// Which file.
         path: PathBuf,
-        /// Why.
         source: std::io::Error,
     },
-    /// The configuration file is larger than any that makes sense.
+    /// The configuration file exceeds the size limit.
     #[error("configuration file {} is larger than {limit_bytes} bytes", path.display())]
     FileTooLarge {
-        /// Which file.
         path: PathBuf,
-        /// The largest that is read.
         limit_bytes: u64,
     },
-    /// The configuration file is not TOML.
+    /// The configuration file is not valid TOML.
     #[error("{origin} is not valid TOML: {reason}")]
     FileMalformed {
-        /// Which line.
         origin: Origin,
-        /// What the parser found.
         reason: String,
     },
-    /// A listening address beyond loopback without keys (S18).
+    /// A listen address is not loopback, and TLS is not configured (S18).
     #[error("{key} = {address} ({origin}) is not a loopback address, and TLS is not configured", key = key.name)]
     BeyondLoopback {
-        /// Which address.
         key: &'static Decl,
-        /// Where it was said.
         origin: Origin,
-        /// Its value.
         address: String,
     },
-    /// Some of the files that mutual TLS needs, but not all.
+    /// Only some of the files that mutual TLS needs are set.
     #[error("incomplete TLS configuration: {given} set without {missing}")]
     IncompleteKeys {
-        /// What was given.
+        /// The names of the keys that are set.
         given: String,
-        /// What is missing.
+        /// The names of the keys that are missing.
         missing: String,
     },
-    /// One half of an AWS access key.
+    /// Only one of the AWS access key ID and the secret access key is set.
     #[error("{given} is set without {missing}")]
     HalfKey {
-        /// What was given.
+        /// The name of the key that is set.
         given: String,
-        /// What is missing.
+        /// The name of the key that is missing.
         missing: String,
     },
-    /// Backups are to be encrypted, and there is no key.
+    /// Backup encryption is enabled without a matching master key.
     #[error("snapshot-encryption ({origin}) is enabled without a matching master key")]
     NoArchiveKey {
-        /// Who said so.
         origin: Origin,
     },
-    /// More than one node is needed, and nothing says where the others are.
+    /// The cluster size is above one, but there are neither seeds nor peer discovery.
     #[error("required-cluster-size = {size} ({origin}) needs the addresses of the other nodes")]
     NoPeers {
-        /// How many nodes.
         size: usize,
-        /// Where that was said.
         origin: Origin,
     },
-    /// Two services on one address.
+    /// Two listeners have the same address.
     #[error("{first} and {second} both listen on {address}", first = first.name, second = second.name)]
     SameAddress {
-        /// One key.
         first: &'static Decl,
-        /// The other.
         second: &'static Decl,
-        /// What both say.
         address: String,
     },
-    /// etcd refuses such an election timeout.
+    /// The election timeout is below five heartbeat intervals, which etcd rejects.
     #[error("etcd-election-ms ({election_ms}) must be at least five times etcd-heartbeat-ms ({heartbeat_ms})")]
     ElectionTooShort {
-        /// The election timeout in milliseconds.
         election_ms: u64,
-        /// The heartbeat in milliseconds.
         heartbeat_ms: u64,
     },
-    /// The flags for etcd contradict each other.
+    /// The values of `--etcd-arg` conflict.
     #[error("etcd-arg has conflicting values")]
     EtcdArgs(#[source] ExtraError),
-    /// The machine's own address could not be found.
+    /// `--host` is not set, and this host's address could not be detected.
     #[error("host is not set and cannot be detected from the default route")]
     NoHost(#[source] RouteError),
 }
 
 impl Problem {
-    /// A value that `key` does not take, or that this version refuses.
+    /// Creates the error for an invalid or unsupported value of `key`.
     #[must_use]
     pub fn of(key: &'static Decl, origin: Origin, text: &str, fault: Fault) -> Self {
         let shown = shown(key, text);
@@ -229,7 +199,7 @@ impl Problem {
         }
     }
 
-    /// What the operator can do about it.
+    /// Returns how the operator can fix the error.
     #[must_use]
     pub fn hint(&self) -> String {
         match self {
@@ -263,23 +233,23 @@ impl Problem {
         }
     }
 
-    /// Whether waiting may help, because the fault is the machine's and not the configuration's.
+    /// Returns whether a retry may succeed, because the cause is the host's network rather than the configuration.
     #[must_use]
     pub fn may_pass(&self) -> bool {
         matches!(self, Self::NoHost(_))
     }
 }
 
-/// A configuration that is not used, with everything that is wrong about it; never empty.
+/// All errors of a rejected configuration. There is at least one.
 #[derive(Debug, thiserror::Error)]
 #[error("invalid configuration")]
 pub struct Refused {
-    /// In the order in which they were found.
+    /// The errors, in the order in which they were found.
     pub problems: Vec<Problem>,
 }
 
 impl Refused {
-    /// Whether waiting may help with all that is wrong.
+    /// Returns whether all the errors are transient.
     #[must_use]
     pub fn may_pass(&self) -> bool {
         self.problems.iter().all(Problem::may_pass)
@@ -292,17 +262,16 @@ impl From<Problem> for Refused {
     }
 }
 
-/// Something that is odd, but harmless enough to go on.
+/// A likely configuration mistake that does not prevent startup.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Warning {
-    /// What was seen.
     pub message: String,
-    /// What to do about it.
+    /// How to fix it.
     pub hint: String,
 }
 
-/// How a value is repeated in a message: never when the key is secret, without a URL's credentials,
-/// quoted, and cut.
+/// Formats a value for a message: quoted, truncated, and without a URL's credentials. A secret key's value is hidden
+/// entirely.
 pub(super) fn shown(key: &Decl, text: &str) -> String {
     if key.secret {
         return "<hidden>".into();
@@ -318,7 +287,7 @@ pub(super) fn shown(key: &Decl, text: &str) -> String {
     format!("{start:?} (truncated)")
 }
 
-/// The key's example, spelled as where the bad value was said.
+/// Formats the key's example in the syntax of the source that set the invalid value.
 fn example(key: &Decl, origin: &Origin) -> String {
     let example = key.example;
     match origin {
@@ -334,7 +303,7 @@ mod tests {
     use super::super::keys;
     use super::*;
 
-    /// S19.
+    /// S19: errors show neither a secret key's value nor a URL's credentials.
     #[test]
     fn a_secret_is_never_repeated() {
         let fault = || Fault::new("bad");

@@ -31,7 +31,7 @@ Without TLS (`ca-cert` and the related keys), e2d listens only on loopback addre
 configuration error unless `--insecure` is set.
 ";
 
-/// `docs/reference/configuration.md`.
+/// Generates `docs/reference/configuration.md`.
 #[must_use]
 pub fn page() -> String {
     let mut page = INTRODUCTION.to_owned();
@@ -54,7 +54,7 @@ pub fn page() -> String {
     page
 }
 
-/// `docs/reference/e2d.toml`: every key that works, with its default, commented out.
+/// Generates `docs/reference/e2d.toml`: every supported key with its default, commented out.
 #[must_use]
 pub fn default_file() -> String {
     let mut file = "\

@@ -17,7 +17,7 @@ use super::{Cluster, Config, Etcd, Health, Log, Reach, Site, Snapshots};
 use reader::{Noted, Read, Reader};
 use std::net::{IpAddr, Ipv4Addr};
 
-/// A configuration that lacks only this machine's own address.
+/// A parsed configuration that lacks only this host's address.
 #[derive(Debug, Clone)]
 pub struct Draft {
     host: Option<(IpAddr, Origin)>,
@@ -34,28 +34,27 @@ pub struct Draft {
     warnings: Vec<Warning>,
 }
 
-/// Understands everything that was said.
+/// Parses and validates every key, without I/O.
 pub fn parse(given: &Given) -> Result<Draft, Refused> {
     let mut reader = Reader::new(given)?;
     let draft = draft(&mut reader);
     for key in keys::UNSUPPORTED {
-        // What it says, if it is allowed at all, is what is so anyway.
+        // Only validate the key: any value that it accepts matches e2d's fixed behaviour.
         let _ = reader.optional(key);
     }
     let draft = reader.finish(draft)?;
     Ok(Draft { warnings: [given.unknown_variables(), given.suspicious_values()].concat(), ..draft })
 }
 
-/// Understands only where this node's data, store and programs are, for the verbs that work beside
-/// the daemon or without it. What else was said is not looked at.
+/// Parses only the keys of `Site`, for client commands. The other keys' values are not validated.
 pub fn site(given: &Given) -> Result<Site, Refused> {
     let mut reader = Reader::new(given)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
     reader.finish(site)
 }
 
-/// Understands only how clients reach this node's etcd, for the verbs that work beside the daemon or
-/// without it. What else was said is not looked at.
+/// Parses only the keys that a client needs to connect to this node's etcd, and those of `Site`. The other keys' values
+/// are not validated.
 pub fn reach(given: &Given) -> Result<Reach, Refused> {
     let mut reader = Reader::new(given)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
@@ -64,7 +63,7 @@ pub fn reach(given: &Given) -> Result<Reach, Refused> {
 }
 
 fn draft(reader: &mut Reader<'_>) -> Read<Draft> {
-    // Everything is read before anything is given up, so that all problems are found.
+    // Read every key before returning on an error, so that all errors are reported.
     let host = reader.optional(&keys::HOST);
     let listen = SERVICES.map(|key| reader.one(key));
     let keys = reader.keys();
@@ -97,20 +96,22 @@ fn draft(reader: &mut Reader<'_>) -> Read<Draft> {
 }
 
 impl Draft {
-    /// How to log; needed before anything else can be told.
+    /// Returns the logging settings, which are needed before anything can be logged.
     #[must_use]
     pub fn log(&self) -> Log {
         self.log
     }
 
-    /// What is odd about what was said.
+    /// Returns the warnings about unknown variables and suspicious values.
     #[must_use]
     pub fn warnings(&self) -> &[Warning] {
         &self.warnings
     }
 
-    /// Adds this machine's own address, and checks that nothing is open that should not be (S18).
-    /// `default_route` is asked only without `--host`, if there are keys or other instances must reach this one.
+    /// Resolves this host's address, and checks that no listener is exposed without TLS or `--insecure` (S18).
+    ///
+    /// Calls `default_route` only if `--host` is not set, and either TLS is configured or other instances must reach
+    /// this one through EC2 discovery.
     pub fn settle(self, default_route: impl FnOnce() -> Result<IpAddr, RouteError>) -> Result<Config, Refused> {
         let is_discovered = self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
         let (host, host_origin) = match (self.host, &self.keys) {

@@ -6,25 +6,25 @@
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, UdpSocket};
 
-/// Addresses for documentation (RFC 5737, RFC 3849): no interface has them, so only a default route
-/// leads there.
+/// Pairs of a wildcard source and a documentation address (RFC 5737, RFC 3849). No interface has such an address, so
+/// only the default route leads to it.
 const ELSEWHERE: [(IpAddr, IpAddr); 2] = [
     (IpAddr::V4(Ipv4Addr::UNSPECIFIED), IpAddr::V4(Ipv4Addr::new(192, 0, 2, 1))),
     (IpAddr::V6(Ipv6Addr::UNSPECIFIED), IpAddr::V6(Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1))),
 ];
 
-/// Why there is no such address. Nothing was changed; it may be there later.
+/// Why this host's address cannot be detected. A retry may succeed once the network is up.
 #[derive(Debug, thiserror::Error)]
 pub enum RouteError {
-    /// The kernel knows no way out.
+    /// The kernel has no default route.
     #[error("no default route")]
     NoRoute(#[source] io::Error),
-    /// The kernel would send from an address that nobody else can reach.
+    /// The default route's source address is loopback or unspecified.
     #[error("the default route's source address {0} is not reachable from other hosts")]
     Unreachable(IpAddr),
 }
 
-/// The address that packets to elsewhere leave from: IPv4 if there is one, else IPv6.
+/// Returns the source address of the default route, preferring IPv4 to IPv6.
 pub fn default_route_address() -> Result<IpAddr, RouteError> {
     let [v4, v6] = ELSEWHERE;
     let ip = source_address(v4).or_else(|error| source_address(v6).map_err(|_| error)).map_err(RouteError::NoRoute)?;

@@ -3,13 +3,13 @@
 use super::problem::Fault;
 use std::time::Duration;
 
-/// The longest span that any key takes: 365 days.
+/// The longest duration that any key accepts.
 pub const LONGEST: Duration = Duration::from_hours(365 * 24);
 
-/// Digits after the point that count; what follows is below a nanosecond for every unit.
+/// The number of fractional digits that are used. Further digits are below a nanosecond for every unit.
 const FRACTION_DIGITS: usize = 18;
 
-/// Reads a span of `shortest` to [`LONGEST`].
+/// Parses a duration between `shortest` and [`LONGEST`].
 pub fn at_least(shortest: Duration, text: &str) -> Result<Duration, Fault> {
     let span = parse(text)?;
     if span < shortest {
@@ -21,7 +21,7 @@ pub fn at_least(shortest: Duration, text: &str) -> Result<Duration, Fault> {
     Ok(span)
 }
 
-/// Reads a span of zero or more.
+/// Parses a non-negative duration.
 pub fn parse(text: &str) -> Result<Duration, Fault> {
     if text == "0" {
         return Ok(Duration::ZERO);
@@ -42,7 +42,7 @@ pub fn parse(text: &str) -> Result<Duration, Fault> {
     u64::try_from(nanos).map(Duration::from_nanos).map_err(|_| Fault::new("too long"))
 }
 
-/// Reads one number and its unit, as nanoseconds, and what follows them.
+/// Parses one number and its unit. Returns the nanoseconds and the remaining text.
 fn component(text: &str) -> Result<(u128, &str), Fault> {
     let (whole, rest) = digits(text);
     let (fraction, rest) = rest.strip_prefix('.').map_or(("", rest), digits);
@@ -55,7 +55,7 @@ fn component(text: &str) -> Result<(u128, &str), Fault> {
     let too_long = || Fault::new("too long");
     let whole: u128 = if whole.is_empty() { 0 } else { whole.parse().map_err(|_| too_long())? };
     let fraction = &fraction[..fraction.len().min(FRACTION_DIGITS)];
-    // At most 18 digits times a week in nanoseconds: far below 2^128.
+    // Cannot overflow: 18 digits times a week in nanoseconds is far below 2^128.
     let part = fraction.parse::<u128>().unwrap_or(0) * unit / 10u128.pow(fraction.len() as u32);
     let nanos = whole.checked_mul(unit).and_then(|nanos| nanos.checked_add(part)).ok_or_else(too_long)?;
     Ok((nanos, rest))
@@ -68,7 +68,7 @@ fn digits(text: &str) -> (&str, &str) {
 fn unit_nanos(unit: &str) -> Result<u128, Fault> {
     let span = match unit {
         "ns" => Duration::from_nanos(1),
-        // Go takes both the micro sign and the Greek letter.
+        // Go accepts both the micro sign and the Greek letter mu.
         "us" | "\u{b5}s" | "\u{3bc}s" => Duration::from_micros(1),
         "ms" => Duration::from_millis(1),
         "s" => Duration::from_secs(1),
@@ -91,7 +91,7 @@ mod tests {
         parse(text).unwrap_err().reason
     }
 
-    /// The right column is what Go's `time.ParseDuration` gives, but for days and weeks.
+    /// The expected values are those of Go's `time.ParseDuration`, except for days and weeks, which Go lacks.
     #[test]
     fn go_syntax_with_days_and_weeks() {
         for (text, nanos) in [
@@ -136,13 +136,12 @@ mod tests {
     }
 
     proptest! {
-        /// S22: any text gives a span or a fault.
+        /// S22: no input makes the parser panic.
         #[test]
         fn any_text_is_read_or_refused(text in "\\PC{0,40}|[0-9.smhdwnu+-]{0,40}") {
             let _ = parse(&text);
         }
 
-        /// What is written as a sum of units comes back as that sum.
         #[test]
         fn a_sum_of_units_is_their_sum(w in 0u64..50, d in 0u64..50, h in 0u64..50, m in 0u64..90, ms in 0u64..5000) {
             let expected = Duration::from_millis(ms) + Duration::from_mins(m) + Duration::from_hours(h + 24 * d + 168 * w);

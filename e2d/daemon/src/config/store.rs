@@ -4,21 +4,21 @@ use super::problem::Fault;
 use camino::Utf8PathBuf;
 use e2d_aws::Bucket;
 
-/// The store that `--snapshot-url` names.
+/// The backup store that `--snapshot-url` selects.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum StoreUrl {
     /// No backups.
     None,
-    /// A folder. A relative one lies under the working folder.
+    /// A directory. A relative path is resolved against the working directory.
     Folder(Utf8PathBuf),
-    /// A bucket, or a folder in one.
+    /// An S3 bucket, with an optional prefix.
     Bucket(Bucket),
 }
 
-/// Reads `file://DIR/`, `s3://BUCKET/PREFIX/`, each with or without the last slash, or `none`.
+/// Parses `file://DIR/`, `s3://BUCKET/PREFIX/` or `none`. The trailing slash is optional.
 ///
-/// What follows `file://` is the folder as it is, with no host part and no percent signs to decode, as
-/// in the old program: `file://backups/` is relative, `file:///backups/` is not.
+/// As in Go e2d, the text after `file://` is a literal path, with no host part and no percent-decoding:
+/// `file://backups/` is relative, and `file:///backups/` is absolute.
 pub fn parse(text: &str) -> Result<StoreUrl, Fault> {
     if text == "none" {
         return Ok(StoreUrl::None);
@@ -57,7 +57,7 @@ mod tests {
         assert_eq!(parse("none"), Ok(StoreUrl::None));
     }
 
-    /// As the old program wrote them: a bucket alone, or with a folder and its slash.
+    /// Go e2d's URL forms: a bucket alone, or with a prefix and a trailing slash.
     #[test]
     fn a_bucket_with_and_without_a_folder() {
         for (text, shown) in [("s3://backups", "s3://backups/"), ("s3://backups/prod/", "s3://backups/prod/")] {

@@ -1,6 +1,6 @@
-//! Warns about values that are valid but unlikely to be meant, such as a path that ends in a comment.
+//! Warns about values that are valid but probably a mistake, such as a path that ends in a comment.
 //!
-//! Such a value is still used as it is: a backup store or data directory may already exist under that name.
+//! Such a value is still used unchanged, because a backup store or data directory may already exist under that name.
 
 use super::key::Decl;
 use super::keys;
@@ -35,7 +35,8 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
     })
 }
 
-/// Checks a variable of the AWS SDK, which is usually set in the same file. Its value may be secret.
+/// Checks an `AWS_*` variable, which is usually set in the same environment file. The warning omits the value, which
+/// may be secret.
 pub(super) fn aws_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
     let name = name.to_str().filter(|name| name.starts_with("AWS_"))?;
     // The SDK expands `~` in the paths of its configuration files.

@@ -41,7 +41,7 @@ fn with_keys(more: &[(&str, &str)]) -> Given {
     flags(&[&KEYS[..], more].concat())
 }
 
-/// With nothing said, one node serves on loopback and keeps backups beside its data.
+/// By default, a single node serves on loopback and keeps its backups in the data directory.
 #[test]
 fn nothing_said_is_one_node_on_loopback() {
     let config = resolve(&flags(&[])).unwrap();
@@ -78,7 +78,7 @@ fn flag_then_variable_then_file_then_default() {
     assert_eq!(name(None, None, None), None);
 }
 
-/// The old program stopped at the first empty variable and dropped all later ones.
+/// Go e2d stopped at the first empty variable, and ignored all later ones.
 #[test]
 fn an_empty_variable_says_nothing() {
     let said = given(&[], &[("E2D_SNAPSHOT_INTERVAL", ""), ("E2D_SNAPSHOT_URL", ""), ("E2D_NAME", "b")], "name = 'c'");
@@ -106,7 +106,7 @@ fn both_spellings_of_the_snapshot_url() {
     );
     let variables = [("E2D_SNAPSHOT_URL", "file://b/"), ("E2D_SNAPSHOT_BACKUP_URL", "file://c/")];
     assert!(store(&given(&[], &variables, "")).is_err());
-    // At another place it is precedence, not a conflict.
+    // Across different sources, precedence applies and there is no conflict.
     assert_eq!(store(&given(&[("snapshot-backup-url", "file://d/")], &variables[..1], "")), folder("d"));
 }
 
@@ -125,7 +125,7 @@ fn several_nodes_need_to_find_each_other() {
     assert!(resolve(&flags(&[three, ("bootstrap-addrs", ",")])).is_err());
 }
 
-/// S18.
+/// S18: a non-loopback address is rejected without TLS or `--insecure`.
 #[test]
 fn without_keys_nothing_beyond_loopback() {
     for service in ["client-addr", "peer-addr", "gossip-addr", "admin-addr", "metrics-addr"] {
@@ -158,7 +158,7 @@ fn with_keys_the_default_route_names_the_host() {
     assert_eq!(config.network.metrics().to_string(), "127.0.0.1:7982");
     let refused = parse(&with_keys(&[])).unwrap().settle(|| Err(RouteError::Unreachable(address))).unwrap_err();
     assert!(refused.problems.iter().all(Problem::may_pass));
-    // It is not even asked for when the host is said.
+    // The default route is not queried if the host is set.
     assert_eq!(resolve(&with_keys(&[("host", "10.0.0.8")])).unwrap().network.host().to_string(), "10.0.0.8");
 }
 
@@ -180,7 +180,7 @@ fn keys_come_all_or_not_at_all() {
         let problems = resolve(&flags(&rest)).unwrap_err();
         assert!(problems.len() == 1 && problems[0].contains("incomplete"), "{problems:?}");
         assert!(problems[0].split("without").nth(1).unwrap().contains(left_out.0), "{problems:?}");
-        // Not even --insecure makes half a set of keys acceptable.
+        // Even `--insecure` does not allow an incomplete TLS configuration.
         assert!(resolve(&flags(&[&rest[..], &[("insecure", "true")]].concat())).is_err());
     }
     let gossip = |more: &[(&str, &str)]| {
@@ -210,7 +210,7 @@ fn two_services_cannot_share_an_address() {
         resolve(&flags(&[("peer-addr", ":2379")])).unwrap_err(),
         ["client-addr and peer-addr both listen on 127.0.0.1:2379"]
     );
-    // etcd serves its clients on 127.0.0.1 too.
+    // etcd also listens for clients on 127.0.0.1.
     let said = [("host", "10.0.0.8"), ("insecure", "true"), ("metrics-addr", "127.0.0.1:2379")];
     assert_eq!(resolve(&flags(&said)).unwrap_err(), ["client-addr and metrics-addr both listen on 127.0.0.1:2379"]);
 }
@@ -266,7 +266,8 @@ fn everything_wrong_is_reported_at_once() {
     assert_eq!(problems.len(), 5, "{problems:#?}");
 }
 
-/// What a verb beside the daemon needs is found although the daemon's own configuration is elsewhere.
+/// A client command resolves the data directory and the backup store even if the daemon's other settings are missing or
+/// invalid.
 #[test]
 fn a_site_needs_nothing_else() {
     let variables = [("E2D_DATA_DIR", "/d"), ("E2D_REQUIRED_CLUSTER_SIZE", "3"), ("E2D_HOST", "nonsense")];
@@ -294,7 +295,6 @@ fn the_table_is_sound() {
     assert_eq!(unsupported, refused);
 }
 
-/// Every flag and variable of the old program is still understood.
 #[test]
 fn the_old_program_s_names_are_all_there() {
     let old = "name data-dir host client-addr peer-addr gossip-addr ca-cert ca-key peer-cert peer-key server-cert server-key \
@@ -313,7 +313,7 @@ fn the_old_program_s_names_are_all_there() {
     assert!(keys::all().any(|key| key.short == Some('n')) && keys::all().any(|key| key.short == Some('v')));
 }
 
-/// The boot configuration of the old machine image, as it stands, but for the S3 bucket.
+/// The environment of the Go e2d machine image, unchanged except that a directory replaces the S3 bucket.
 #[test]
 fn the_old_image_s_environment_still_works() {
     let variables = [
@@ -338,7 +338,7 @@ fn the_old_image_s_environment_still_works() {
     assert_eq!(config.site.store, StoreUrl::Folder("/mnt/backups/cluster".into()));
 }
 
-/// The old program's keys for a bucket reach whoever opens it.
+/// Go e2d's AWS flags become the credentials of the backup store.
 #[test]
 fn the_old_aws_keys_work() {
     let said = flags(&[
@@ -351,7 +351,7 @@ fn the_old_aws_keys_work() {
     assert_eq!(resolve(&said).unwrap().site.aws, Login { endpoint: None, key, session: Some("e2d".to_owned()) });
 }
 
-/// Every default and every example is what the key itself allows, in each place where it may be said.
+/// Every key accepts its own default and example as a flag, as a variable and in the file.
 #[test]
 fn defaults_and_examples_are_allowed() {
     for key in keys::all().filter(|key| key.effect == Effect::Works && key.places == Places::All) {
@@ -360,7 +360,7 @@ fn defaults_and_examples_are_allowed() {
             texts.push(text);
         }
         for text in texts {
-            // What these keys need besides themselves.
+            // The other settings that this key requires.
             let companions: &[(&str, &str)] = match key.section {
                 Section::Security if key.name != "insecure" => &KEYS,
                 _ if key.name == "snapshot-encryption" => &[("snapshot-key-file", "k")],
@@ -383,7 +383,7 @@ fn defaults_and_examples_are_allowed() {
     }
 }
 
-/// The default file says nothing; with its fixed defaults uncommented it still says nothing new.
+/// The sample file changes nothing, even with its fixed defaults uncommented.
 #[test]
 fn the_default_file_is_the_defaults() {
     let file = reference::default_file();
@@ -431,7 +431,7 @@ fn any_address() -> impl Strategy<Value = &'static str> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
 
-    /// S22: whatever is said, there is a configuration or a list of problems, each with a hint.
+    /// S22: any input yields a configuration or a non-empty list of errors, each with a hint.
     #[test]
     fn anything_is_understood_or_refused(
         flags in prop::collection::vec((any_key(), any_value()), 0..4),
@@ -464,7 +464,7 @@ proptest! {
         }
     }
 
-    /// S18: whichever addresses are said, and wherever, nothing is reachable without keys or `--insecure`.
+    /// S18: no combination of addresses and sources exposes a listener without TLS or `--insecure`.
     #[test]
     fn no_configuration_is_open_by_accident(
         said in prop::collection::vec((any_address_key(), any_address(), 0..3u8), 0..6),
@@ -494,7 +494,7 @@ proptest! {
         }
     }
 
-    /// S22: any text is a configuration file or an error.
+    /// S22: no file content makes the parser panic.
     #[test]
     fn any_file_is_read_or_refused(text in "(\\PC|\n){0,200}|([a-z-]{1,12} ?= ?[0-9\"'\\[\\]{}a-z,.-]{0,12}\n){0,5}") {
         let _ = parse(&given(&[], &[], &text));

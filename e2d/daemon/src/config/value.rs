@@ -5,22 +5,21 @@ use camino::Utf8PathBuf;
 use std::fmt;
 use std::ops::RangeInclusive;
 
-/// The longest label, in characters: as long as a host name's longest part and room for a suffix.
+/// The maximum length of a node name, in characters: enough for the longest DNS label and a suffix.
 const LONGEST_LABEL: usize = 128;
 
-/// How many voters the cluster is to have.
+/// The required number of voters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Size {
-    /// One: no redundancy.
+    /// Tolerates no failure.
     One,
-    /// Three: one may be lost.
+    /// Tolerates one failure.
     Three,
-    /// Five: two may be lost.
+    /// Tolerates two failures.
     Five,
 }
 
 impl Size {
-    /// As a number.
     #[must_use]
     pub fn voters(self) -> usize {
         match self {
@@ -31,13 +30,13 @@ impl Size {
     }
 }
 
-/// What a person calls the node. It is part of etcd's member name and identifies nothing.
+/// The human-readable node name. It is part of the etcd member name, but does not identify the node.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Label(String);
 
 impl Label {
-    /// As text: 1 to 128 letters, digits, dots, dashes and underscores, and none of what separates
-    /// names in etcd's flags.
+    /// Returns the name: 1 to 128 letters, digits, dots, dashes and underscores. It cannot contain the separators of
+    /// etcd's member lists, such as `,` and `=`.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -50,31 +49,30 @@ impl fmt::Display for Label {
     }
 }
 
-/// How log lines look.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// One flat object a line.
+    /// One flat JSON object per line.
     Json,
 }
 
-/// The least important log line that is written.
+/// The minimum level that is logged.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LogLevel {
-    /// A person must act.
+    /// An operator must act.
     Error,
-    /// Degraded, and being healed.
+    /// Something is degraded, and e2d is repairing it.
     Warn,
-    /// Transitions of state.
+    /// State transitions.
     Info,
-    /// Inputs and verdicts.
+    /// The inputs and results of decisions.
     Debug,
-    /// Everything, also of libraries.
+    /// Everything, including the logs of libraries.
     Trace,
 }
 
-/// Reads true or false, in every spelling that Go's `strconv.ParseBool` took.
+/// Parses a boolean, in any spelling that Go's `strconv.ParseBool` accepts.
 pub fn switch(text: &str) -> Result<bool, Fault> {
     match text {
         "1" | "t" | "T" | "true" | "True" | "TRUE" => Ok(true),
@@ -83,7 +81,7 @@ pub fn switch(text: &str) -> Result<bool, Fault> {
     }
 }
 
-/// Reads a path. Whether it exists is not asked.
+/// Parses a path. Does not check that it exists.
 pub fn path(text: &str) -> Result<Utf8PathBuf, Fault> {
     if text.is_empty() {
         return Err(Fault::new("empty"));
@@ -94,7 +92,7 @@ pub fn path(text: &str) -> Result<Utf8PathBuf, Fault> {
     Ok(text.into())
 }
 
-/// Reads a whole number within `range`.
+/// Parses an integer, and checks that it is within `range`.
 pub fn whole(range: RangeInclusive<u64>, text: &str) -> Result<u64, Fault> {
     match text.parse::<u64>() {
         Ok(number) if range.contains(&number) => Ok(number),
@@ -104,7 +102,7 @@ pub fn whole(range: RangeInclusive<u64>, text: &str) -> Result<u64, Fault> {
     }
 }
 
-/// Reads the size of the cluster.
+/// Parses the cluster size.
 pub fn size(text: &str) -> Result<Size, Fault> {
     match text {
         "1" => Ok(Size::One),
@@ -115,7 +113,7 @@ pub fn size(text: &str) -> Result<Size, Fault> {
     }
 }
 
-/// Reads a label.
+/// Parses a node name.
 pub fn label(text: &str) -> Result<Label, Fault> {
     if text.is_empty() {
         return Err(Fault::new("empty"));
@@ -135,7 +133,7 @@ pub fn user(text: &str) -> Result<String, Fault> {
     if text.is_empty() { Err(Fault::new("the name is empty")) } else { Ok(text.to_owned()) }
 }
 
-/// Reads the format of log lines.
+/// Parses the log format.
 pub fn log_format(text: &str) -> Result<LogFormat, Fault> {
     match text {
         "text" => Ok(LogFormat::Text),
@@ -144,7 +142,7 @@ pub fn log_format(text: &str) -> Result<LogFormat, Fault> {
     }
 }
 
-/// Reads the least important level.
+/// Parses the log level.
 pub fn log_level(text: &str) -> Result<LogLevel, Fault> {
     match text {
         "error" => Ok(LogLevel::Error),
@@ -196,7 +194,7 @@ mod tests {
     }
 
     proptest! {
-        /// S22: any text gives a value or a fault.
+        /// S22: no input makes the parsers panic.
         #[test]
         fn any_text_is_read_or_refused(text in "\\PC{0,40}") {
             let _ = (switch(&text), path(&text), whole(1..=9, &text), size(&text), label(&text));

@@ -86,12 +86,11 @@ pub(crate) fn identify(home: &Utf8Path, identity: &Identity) -> io::Result<()> {
     write(home, STATE, &State::default())
 }
 
-/// Persists the state.
 pub(crate) fn remember(home: &Utf8Path, state: &State) -> io::Result<()> {
     write(home, STATE, state)
 }
 
-/// Persists what is known about peers.
+/// Persists what this node has recorded about its peers.
 pub(crate) fn recall(home: &Utf8Path, recall: &Recall) -> io::Result<()> {
     write(home, SEEN, recall)
 }

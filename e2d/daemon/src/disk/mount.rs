@@ -10,7 +10,6 @@ use std::fs;
 use std::os::unix::fs::FileTypeExt as _;
 use std::time::Duration;
 
-/// The polling interval.
 const INTERVAL: Duration = Duration::from_secs(1);
 
 /// Waits until the disk is mounted. Returns immediately without `--data-disk`.
@@ -39,10 +38,7 @@ fn notify_systemd(state: &str) {
 }
 
 /// Checks that the marker file exists, or that the data directory is on the configured device. The device node itself
-/// need not be visible.
-///
-/// # Errors
-/// Describes what is missing.
+/// need not be visible. The error describes what is missing.
 pub(crate) fn check(site: &Site) -> Result<(), String> {
     let Some(mark) = &site.data_disk else { return Ok(()) };
     match fs::metadata(mark) {

@@ -43,7 +43,7 @@ fn running(checks: &mut Checks, reply: &StatusReply) {
     let detail = format!("{state}: {reason}: {message}");
     let fix = match fix::list(reply, Timestamp::now()).into_iter().find(|fix| fix.reason == reason) {
         Some(fix) if fix.command.is_empty() => fix.message,
-        // A fix with a command can discard data, so it needs the context that the status gives.
+        // A fix with a command can discard data, so point to `e2d status`, which shows it in context.
         _ if next.is_empty() || next.starts_with("e2d doctor") => "see `e2d status`".to_owned(),
         _ => format!("see `e2d status`; next: {next}"),
     };
@@ -54,7 +54,8 @@ fn running(checks: &mut Checks, reply: &StatusReply) {
     }
 }
 
-/// Without a daemon, fails only if this node is a member and the other members cannot have quorum without it.
+/// Checks the cluster while the local daemon is down. Fails if this node is a member and too few voters are running for
+/// quorum.
 async fn stopped(checks: &mut Checks, config: &Config) {
     let data_dir = &config.site.data_dir;
     let Files { state, recall, .. } = match files::load(&datadir::home(data_dir)) {

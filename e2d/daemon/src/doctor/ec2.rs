@@ -7,10 +7,11 @@ use crate::ec2::Session;
 use e2d_ec2::{Client, Error, Identity, Membership, Transition};
 use std::net::SocketAddr;
 
-/// A hook that does not exist. IAM is evaluated before the name is, so calls with it test the permission only.
+/// The name of a hook that does not exist. AWS evaluates IAM before the name, so a call with it only tests the
+/// permission.
 const NO_HOOK: &str = "doctor-permission-probe";
 
-/// Returns the gossip addresses of the discovered instances.
+/// Runs the EC2 checks, and returns the gossip addresses of the discovered instances.
 pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr> {
     let Some(method) = config.cluster.discovery() else { return vec![] };
     let session = Session::new(&config.site.aws);
@@ -27,7 +28,8 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
     let Ok(client) = session.client().await else { return vec![] };
     let own = std::slice::from_ref(&identity.instance_id);
     let mut can_discover = true;
-    // If this instance's zone is impaired, only discovery can tell whether the others can be described.
+    // If this instance's zone is impaired, describing it fails whatever the permissions. Discovery of the other
+    // instances then decides the permission check.
     let described = client.lookup(own).await;
     let is_undecided = described.as_ref().is_err_and(Error::may_be_zonal);
     if !is_undecided {

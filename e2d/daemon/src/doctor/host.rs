@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use tokio::net::{TcpStream, ToSocketAddrs, lookup_host};
 use tokio::time::timeout;
 
-/// etcd's FAQ asks for a WAL fsync p99 below this.
+/// etcd's FAQ recommends a WAL fsync p99 below this.
 const FSYNC_P99: Duration = Duration::from_millis(10);
 const FSYNC_SAMPLES: usize = 200;
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -176,7 +176,7 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
     peers.into_iter().collect()
 }
 
-/// Returns `None` if the host does not answer.
+/// Returns whether a TCP port accepts connections, or `None` if the host does not answer.
 pub(super) async fn is_listening(address: impl ToSocketAddrs) -> Option<bool> {
     match timeout(TIMEOUT, TcpStream::connect(address)).await.ok()? {
         Ok(_) => Some(true),

@@ -1,4 +1,4 @@
-//! Checks of the backup store and of the keys that open it.
+//! Checks of the backup store and the backup master keys.
 
 use super::{Checks, grant};
 use crate::config::store::StoreUrl;

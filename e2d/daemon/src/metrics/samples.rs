@@ -13,7 +13,6 @@ pub(super) struct Sample {
     pub(super) value: f64,
 }
 
-/// Collects samples.
 #[derive(Default)]
 struct Samples(Vec<Sample>);
 
@@ -32,7 +31,7 @@ impl Samples {
         self.0.push(Sample { metric, labels, value: value.number() });
     }
 
-    /// 1 for the state that is, 0 for the others that could be.
+    /// Adds one sample per possible state: 1 for the current state, and 0 for the others.
     fn states(&mut self, metric: &'static str, label: &'static str, all: &[&str], is: &str) {
         for state in all {
             self.labelled(metric, vec![(label, (*state).to_owned())], u64::from(*state == is));
@@ -40,7 +39,7 @@ impl Samples {
     }
 }
 
-/// Prometheus has no integers: what does not fit 53 bits is rounded.
+/// Converts a value to a Prometheus sample, which is a float. Integers above 2^53 are rounded.
 trait Number {
     fn number(self) -> f64;
 }
@@ -71,7 +70,7 @@ impl Number for f64 {
     }
 }
 
-/// All samples of a picture.
+/// Returns all samples of the published state.
 pub(super) fn of(picture: &Picture, now: Timestamp) -> Vec<Sample> {
     let mut samples = Samples::default();
     node(&mut samples, picture);
@@ -92,7 +91,7 @@ pub(super) fn of(picture: &Picture, now: Timestamp) -> Vec<Sample> {
     samples.0
 }
 
-/// Whether clients can use this node's etcd.
+/// Returns whether clients can use this node's etcd.
 pub(crate) fn is_ready(picture: &Picture) -> bool {
     picture.status.serves && picture.status.etcd == "open"
 }
@@ -135,7 +134,7 @@ fn cluster(samples: &mut Samples, picture: &Picture) {
             |member: &&crate::admin::v1::Member| member.started == started && (!started || member.learner == learner);
         status.members.iter().filter(is).count()
     };
-    // What is only remembered is not known.
+    // A member list that comes from disk rather than from etcd may be outdated, so it is not reported.
     let known = !status.members.iter().any(|member| member.remembered);
     let kinds = [("voter", of_kind(true, false)), ("learner", of_kind(true, true)), ("new", of_kind(false, true))];
     for (kind, count) in kinds.into_iter().filter(|_| known) {
@@ -200,15 +199,15 @@ fn backups(samples: &mut Samples, picture: &Picture, now: Timestamp) {
     }
 }
 
-/// What would be lost if all disks were lost now.
+/// The backup lag: the writes that would be lost if all disks failed now.
 pub(crate) struct Lag {
-    /// How many revisions.
+    /// The number of revisions that are not backed up.
     pub(crate) revisions: i64,
-    /// For how long the store has lacked them, if that is known.
+    /// The time since the backup store last had every write, if known.
     pub(crate) seconds: Option<f64>,
 }
 
-/// How far the store is behind the cluster; `None` where this node does not know.
+/// Returns how far the backup store is behind the cluster, or `None` if this node does not know.
 pub(crate) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
     let (status, numbers) = (&picture.status, &picture.numbers);
     let store = status.store.as_ref().filter(|store| store.verified > 0)?;
@@ -216,7 +215,7 @@ pub(crate) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
     if status.role == "none" || epoch != Some(store.newest_epoch) {
         return None;
     }
-    // Whoever does not record the changes does not know how far that is.
+    // With deltas enabled, only the node that writes them knows how far they reach.
     let (reaches, since) = match (numbers.records_changes, numbers.changes) {
         (false, _) => (store.newest_revision, age(picture, now)),
         (true, Some(changes)) => (changes.through.0, Some(changes.complete_at.elapsed().as_secs_f64())),
@@ -226,7 +225,8 @@ pub(crate) fn lag(picture: &Picture, now: Timestamp) -> Option<Lag> {
     Some(Lag { revisions, seconds: if revisions == 0 { Some(0.0) } else { since } })
 }
 
-/// How long ago the newest verified archive was taken. Clocks of two machines may make it negative.
+/// Returns the age of the latest verified snapshot in seconds. Clamped to zero, because clock skew between nodes can
+/// make it negative.
 fn age(picture: &Picture, now: Timestamp) -> Option<f64> {
     picture.numbers.verified_at.map(|at| now.duration_since(at).as_secs_f64().max(0.0))
 }

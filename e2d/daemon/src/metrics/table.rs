@@ -2,25 +2,22 @@
 
 use std::fmt::Write as _;
 
-/// How a metric moves.
+/// The Prometheus metric type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Up and down.
     Gauge,
-    /// Up only, from zero at each start of the process.
+    /// Resets to zero whenever the process starts.
     Counter,
 }
 
-/// One metric.
+/// The definition of a metric.
 #[derive(Clone, Copy, Debug)]
 pub struct Metric {
-    /// Its name.
     pub name: &'static str,
-    /// How it moves.
     pub kind: Kind,
-    /// The names of its labels, in order.
+    /// The label names, in order.
     pub labels: &'static [&'static str],
-    /// What it says, and when it is absent.
+    /// What the metric measures, and when it is absent.
     pub help: &'static str,
 }
 
@@ -180,7 +177,7 @@ pub const ALL: &[Metric] = &[
     ),
 ];
 
-/// The page that documents them.
+/// Generates `docs/metrics.md`.
 #[must_use]
 pub fn page() -> String {
     let mut page = String::from(

@@ -4,7 +4,7 @@ use super::*;
 use crate::admin::v1::{Certificate, Database, Drill, Hold, Lineage, Member, Peer, Store};
 use std::collections::BTreeSet;
 
-/// A picture in which everything is known.
+/// Returns a published state in which every metric has a value.
 fn full() -> Picture {
     let member = |present| Member { started: true, present: Some(present), ..Member::default() };
     let status = StatusReply {
@@ -53,7 +53,7 @@ fn scraped(picture: &Picture) -> String {
     text(picture, Timestamp::from_second(1_090).unwrap())
 }
 
-/// Every metric is in the table with its labels, and every row of the table is a metric.
+/// Every sample has a definition with the same labels, and every definition has a sample.
 #[test]
 fn the_table_is_what_is_measured() {
     let samples = samples::of(&full(), Timestamp::from_second(1_090).unwrap());
@@ -103,7 +103,7 @@ fn the_text_says_what_is_known() {
     }
 }
 
-/// What is not known is absent: a zero would be a claim.
+/// An unknown value is omitted, because a zero would look like a measurement.
 #[test]
 fn what_is_not_known_is_absent() {
     let status = StatusReply { role: "none".into(), ..StatusReply::default() };
@@ -120,16 +120,16 @@ fn what_is_not_known_is_absent() {
     ] {
         assert!(!text.contains(absent), "{absent} in\n{text}");
     }
-    // Whom the disk merely remembers is not listed by etcd.
+    // Members that are known only from disk, not listed by etcd, are not counted.
     let mut remembered = full();
     remembered.status.members.iter_mut().for_each(|member| member.remembered = true);
     let text = scraped(&remembered);
     assert!(!text.contains("e2d_members{") && !text.contains("e2d_members_present"), "{text}");
-    // An archive of another epoch says nothing about how far this one is behind.
+    // A snapshot of another epoch does not determine the current epoch's lag.
     let mut other = full();
     other.status.lineage = Some(Lineage { epoch: 3, ..Lineage::default() });
     assert!(!scraped(&other).contains("e2d_backup_lag"));
-    // Nothing was written since: nothing would be lost, however old the archive is.
+    // Without writes since the snapshot, the lag is zero however old the snapshot is.
     let mut quiet = full();
     quiet.status.revision = 100;
     assert!(scraped(&quiet).contains("e2d_backup_lag_seconds 0.0"));

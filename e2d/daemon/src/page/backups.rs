@@ -1,4 +1,4 @@
-//! Summarizes the backups for the status page. Pure.
+//! Summarizes the backups for the status page. Does no I/O.
 
 use super::observe::Observed;
 use crate::admin::v1::{Drill, Store};
@@ -6,7 +6,7 @@ use crate::status::text::duration;
 use jiff::Timestamp;
 use serde::Serialize;
 
-/// The lag that is highlighted, as in the `E2dBackupLag` alert.
+/// The backup lag above which the page warns. It matches the `E2dBackupLag` alert.
 const HIGH_LAG_SECONDS: f64 = 60.0;
 
 /// A headline figure.

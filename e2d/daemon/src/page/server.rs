@@ -19,7 +19,7 @@ use tokio::time::Instant;
 
 /// How long an observation is reused, which bounds the load on the cluster.
 const TTL: Duration = Duration::from_secs(1);
-/// The same while the daemon is down, when each observation downloads every snapshot manifest.
+/// The TTL while the daemon is down. It is longer because each observation then downloads every snapshot manifest.
 const OFFLINE_TTL: Duration = Duration::from_secs(30);
 
 const HEADERS: [(&str, &str); 4] = [

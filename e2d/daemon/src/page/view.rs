@@ -1,4 +1,4 @@
-//! Turns the observations into the values of the page template. Pure.
+//! Converts the observations into the values of the page template. Does no I/O.
 
 use super::backups::{self, Backups, Figure};
 use super::observe::Observed;
@@ -48,9 +48,9 @@ struct DecisionRow<'a> {
     entry: &'a Entry,
     /// The action, with snapshot IDs abbreviated.
     act: String,
-    /// How often the node logged this entry in a row.
+    /// How many consecutive times the node logged this entry.
     count: usize,
-    /// The time of the first of those.
+    /// The time of the first of those repeats.
     since: String,
 }
 

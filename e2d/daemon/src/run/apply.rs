@@ -52,9 +52,10 @@ pub(super) struct Executor {
     tasks: TaskTracker,
     child: Mutex<Option<Arc<Child>>>,
     cancel: CancellationToken,
-    /// Held while the delta writer watches etcd. An open watch delays etcd's shutdown by seconds.
+    /// Held while the delta writer watches etcd, so that a stop can wait for the watch to close. An open watch delays
+    /// etcd's shutdown by seconds.
     pub(super) watch_permit: Semaphore,
-    /// Held during a snapshot, which would block a defragmentation, and with it all of etcd's clients.
+    /// Held during a snapshot. A snapshot would block a defragmentation, which in turn blocks all of etcd's clients.
     snapshot_lock: tokio::sync::Mutex<()>,
     /// Bytes downloaded by the current restore.
     fetched_bytes: AtomicU64,

@@ -15,19 +15,21 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tonic::Status;
 
-/// The methods that gossip may call. Every node accepts the others directly.
+/// The RPC methods that a peer may relay to this node. Any node can handle the other methods itself.
 const RELAYED: [&str; 6] = ["Status", "Decisions", "RemoveMember", "Defragment", "SaveSnapshot", "Resize"];
-/// How long a call outlives its last query. Longer than a sender retransmits one.
+/// How long a call and its reply are kept after the last query for them. Exceeds the time for which a sender
+/// retransmits a query.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_CALLS: usize = 128;
-/// Lower, so that read-only clients cannot crowd out operators.
+/// The limit on concurrent calls for callers with the read role. It is lower than `MAX_CALLS`, so that read-only
+/// clients cannot crowd out operators.
 const MAX_READER_CALLS: usize = 32;
 
 /// Answers relay queries for one gossip session.
 pub(crate) struct Responder {
     desk: Desk,
     boot: BootId,
-    /// Each call is owned by its task, so its reply is freed without a further query.
+    /// The calls by query ID. Each call is owned by its task, so its reply is freed even if no further query arrives.
     calls: BTreeMap<u64, std::sync::Weak<Running>>,
 }
 

@@ -49,7 +49,8 @@ impl Service<Request<Body>> for Router {
     }
 }
 
-/// Delivers a call. Retries only when the leader has changed, because that refusal has no effect.
+/// Delivers a call to its target. Retries only if it missed the leader, because a call that is refused for that reason
+/// has had no effect.
 async fn route(desk: &Desk, target: &Target, request: Request<Body>) -> Result<Bytes, Status> {
     let call = grpc::read(request).await?;
     let deadline = Instant::now() + ELECTION_TIMEOUT;

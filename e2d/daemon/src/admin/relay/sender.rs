@@ -55,7 +55,7 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
     Err(lost(&"the reply is too large"))
 }
 
-/// Returns the peer's current process.
+/// Returns the gossip entry, with the boot ID, of the e2d process that is running on `peer`.
 fn process(gossip: &Gossip, peer: &Peer) -> Option<e2d_gossip::Peer> {
     let view = gossip.view().borrow().clone();
     let mut running = view.peers.iter().filter(|status| status.state != State::Down).map(|status| status.peer);

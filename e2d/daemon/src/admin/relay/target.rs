@@ -1,4 +1,4 @@
-//! Names the node that should handle a call, and finds it in the local status.
+//! The target of an admin call: its `e2d-target` metadata, and its resolution to a peer.
 
 use crate::admin::service::with_reason;
 use crate::admin::v1::{Peer, StatusReply};
@@ -58,7 +58,7 @@ impl Target {
         };
         let member = status.members.iter().find(|member| member.id == *wanted);
         let wanted = member.map(|member| &member.name).filter(|name| !name.is_empty()).unwrap_or(wanted);
-        // A name is a label followed by the node ID.
+        // A member name is a label, a dash and the node ID.
         let is_wanted = |node: &str| !node.is_empty() && wanted.rsplit('-').next() == Some(node);
         if is_wanted(&status.node) {
             return Ok(None);

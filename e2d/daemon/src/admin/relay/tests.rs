@@ -49,7 +49,7 @@ async fn a_call_runs_once_and_is_cancelled_when_polling_stops() {
     assert!(request.answer.is_closed());
 }
 
-/// S18
+/// S18: a relayed call with too weak a role, a method that cannot be relayed or a stale boot ID is rejected.
 #[tokio::test(start_paused = true)]
 async fn refused_calls_never_reach_the_reconciler() {
     for (query, expected) in [

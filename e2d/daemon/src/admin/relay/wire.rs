@@ -38,7 +38,7 @@ pub(super) struct Query {
     /// Present in the first query only.
     #[prost(message, optional, tag = "3")]
     pub(super) call: Option<Call>,
-    /// How much of the reply body the sender has.
+    /// The number of bytes of the reply body that the sender has already received.
     #[prost(uint64, tag = "4")]
     pub(super) offset: u64,
 }

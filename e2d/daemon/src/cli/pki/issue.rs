@@ -128,7 +128,7 @@ impl IssuerArgs {
         print(&self.output_dir, &outcome)
     }
 
-    /// Returns the existing certificate.
+    /// Returns the certificate `STEM.crt` in the output directory, if it exists and parses.
     fn former(&self, stem: &str) -> Option<Certificate> {
         let text = std::fs::read(self.output_dir.join(format!("{stem}.crt"))).ok()?;
         Certificate::parse(CertificateDer::from_pem_slice(&text).ok()?).ok()

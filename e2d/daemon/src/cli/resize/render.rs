@@ -3,7 +3,7 @@
 use crate::admin::v1::resize_request::Change;
 use crate::admin::v1::{ResizeNode, ResizeReply};
 
-/// Warns if the cluster ends without fault tolerance.
+/// Returns a warning if the resulting cluster tolerates no failure.
 pub(super) fn warning(reply: &ResizeReply) -> Option<String> {
     let remaining = match reply.voters {
         1 if reply.previous_size > 1 => "one voting member",

@@ -33,7 +33,7 @@ pub(super) async fn check(catalog: &Catalog, site: &Site, archive: &Archive, all
     Ok(true)
 }
 
-/// Stores the override, for which the nodes wait.
+/// Records `--allow-auth-rollback` for this snapshot in the backup store. The nodes do not restore it until then.
 pub(super) async fn allow(catalog: &Catalog, archive: &Archive) -> Result<(), Failure> {
     let allowed = e2d_backup::auth::allow(&*catalog.store, archive.manifest.lineage, archive.id).await;
     let hint = "the restore waits for this override; repeat the command with write access to the backup store";

@@ -1,8 +1,8 @@
-//! Maps a point in time to a revision, also if a clock was wrong while the backups were written. Pure.
+//! Maps a point in time to a revision, even if a clock was wrong while the backups were written. Does no I/O.
 //!
 //! Epochs and revisions give the true order of the backups. A timestamp that decreases along that order shows that a
-//! clock was set back, but not which side of the step was wrong: the clock may have jumped ahead earlier, or may jump
-//! ahead later. Such a jump leaves a gap at least as long as the step. Timestamps between the step and the nearest
+//! clock was stepped back, but not which side of the step was wrong: the clock may have jumped ahead earlier, or may
+//! jump ahead later. Such a jump leaves a gap at least as long as the step. Timestamps between the step and the nearest
 //! such gap are unreliable, and a time that falls among them is refused.
 //!
 //! Limitation: a clock that was only ever set forward looks like a period without writes.
@@ -12,9 +12,10 @@ use e2d_core::id::{ArchiveId, Epoch, Revision};
 use jiff::{SignedDuration, Timestamp};
 use std::fmt;
 
-/// Smaller steps are ignored: delta timestamps are rounded up, and a snapshot's precedes its upload.
+/// Backward clock steps up to this size are ignored, because delta timestamps are rounded up and a snapshot is
+/// timestamped before its upload.
 const TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
-/// Steps up to this size are ordinary drift, and affect only the timestamps that overlap.
+/// Backward clock steps up to this size count as ordinary drift, and make only the overlapping timestamps unreliable.
 const DRIFT: SignedDuration = SignedDuration::from_mins(1);
 
 /// A snapshot, or the end of a delta.
@@ -34,7 +35,7 @@ impl Backup {
     }
 }
 
-/// A timestamp that is later than the next backup's, or than the current time.
+/// A backward clock step: a backup whose timestamp is later than the next backup's, or than the current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct ClockStep {
     before: Backup,
@@ -68,14 +69,14 @@ pub(super) struct Ambiguity {
     pub(super) step: ClockStep,
     /// The oldest and the newest revision that the cluster may have been at.
     pub(super) range: (Revision, Revision),
-    /// The revisions that the unreliable timestamps point to.
+    /// The most likely revisions, judging by the unreliable timestamps.
     pub(super) likely: Vec<Revision>,
 }
 
-/// A backup's timestamp, with what is known of its clock.
+/// A backup's estimated true time, and whether a clock step makes it unreliable.
 #[derive(Clone, Copy)]
 struct Reading {
-    /// The timestamp, less the step if the clock is known to have been ahead.
+    /// The timestamp, minus the size of the step if the clock is known to have been ahead.
     estimate: Timestamp,
     doubt: Option<ClockStep>,
 }
@@ -85,7 +86,7 @@ pub(super) fn sort(backups: &mut [Backup]) {
     backups.sort_by_key(|backup| (backup.position(), backup.snapshot.map(|(_, index)| index), backup.time));
 }
 
-/// Returns the sorted `backups` that were written up to `at`.
+/// Returns the prefix of the sorted `backups` that was written up to `at`.
 pub(super) fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result<&[Backup], Box<Ambiguity>> {
     let readings = readings(backups, now);
     let is_reliable = |reading: &Reading| reading.doubt.is_none();
@@ -141,7 +142,7 @@ mod tests {
         Timestamp::from_second(1_800_000_000 + second).unwrap()
     }
 
-    /// One delta for each timestamp, with revisions from 1.
+    /// Builds one delta for each timestamp, with revisions from 1.
     fn deltas(seconds: impl IntoIterator<Item = i64>) -> Vec<Backup> {
         let delta = |(revision, second)| Backup {
             epoch: Epoch(1),
@@ -152,7 +153,7 @@ mod tests {
         (1..).zip(seconds).map(delta).collect()
     }
 
-    /// Returns the revision, or the likely revisions of a refusal.
+    /// Returns the revision at time `at`, or the likely revisions if that time is ambiguous.
     fn revision(backups: &[Backup], at: i64, now: i64) -> Result<i64, Vec<i64>> {
         match until(backups, time(at), time(now)) {
             Ok(known) => Ok(known.last().map_or(0, |last| last.revision.0)),
@@ -219,7 +220,7 @@ mod tests {
     }
 
     proptest! {
-        /// A clock that is wrong for a while, in either direction, gives the right revision or a refusal that
+        /// If a clock is ahead or behind for a while, the result is the right revision, or an ambiguity whose range
         /// includes it.
         #[test]
         fn a_wrong_clock_never_gives_a_wrong_revision(

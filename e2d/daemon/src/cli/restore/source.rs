@@ -84,7 +84,7 @@ impl RestoreArgs {
             backups.iter().filter_map(|backup| Some(backup.snapshot?.0)).collect()
         };
         let (usable, early) = (ids(&backups), ids(written));
-        // Unusable snapshots are passed on only so that they are reported as skipped.
+        // Include unusable snapshots only so that they are reported as skipped.
         let listed = self.newest(from, |listed| {
             early.contains(&listed.archive.id) || (!usable.contains(&listed.archive.id) && is_early(listed))
         })?;
@@ -136,7 +136,8 @@ async fn backups(
     };
     let mut backups: Vec<Backup> = snapshots.iter().map(of_snapshot).collect();
     history::sort(&mut backups);
-    // A day has up to 86,400 deltas. Start one snapshot early, to see a clock step shortly before the last one.
+    // A day has up to 86,400 deltas, so list only those since the second-to-last snapshot before `at`. The extra
+    // snapshot reveals a clock step shortly before the last one.
     let early = backups.iter().take_while(|backup| backup.time <= at).count();
     let (epoch, revision) = backups.get(early.saturating_sub(2)).map_or((Epoch(0), Revision(0)), Backup::position);
     let streams: BTreeSet<Stream> = snapshots.iter().map(|listed| listed.stream()).collect();

@@ -81,7 +81,7 @@ pub(super) async fn restore(
     Ok(DrillReport { revision, result, uncompared: expected.err() })
 }
 
-/// Returns the local etcd's state at `revision`, or why it is unavailable.
+/// Returns the local etcd's keyspace hash at `revision`, or why it is unavailable.
 async fn expected(site: &Site, node: &Utf8Path, archive: &Archive, revision: Revision) -> Result<Held, String> {
     let client = Client::new(Place::Unix(node.join(socket::CLIENT)), None, None).await;
     let client = client.map_err(|error| chain(&error))?;

@@ -8,7 +8,8 @@ use e2d_core::id::ArchiveId;
 use indicatif::BinaryBytes;
 use serde::Serialize;
 
-// Released values of the JSON field `state`. The table shows them under clearer names.
+// Values of the JSON field `state`, which cannot change because they have been released. The table shows clearer
+// labels.
 const SKIPPED: &str = "not looked at";
 const GO_E2D: &str = "of the program before";
 const FOREIGN: &str = "not an archive";

@@ -11,7 +11,6 @@ use std::task::{Context, Poll};
 use std::time::{Duration, Instant};
 use tokio::io::{AsyncRead, ReadBuf};
 
-/// Interval between progress lines.
 const LINE_EVERY: Duration = Duration::from_secs(10);
 const BAR: &str = "{wide_bar} {binary_bytes} of {binary_total_bytes}, {binary_bytes_per_sec}, {eta} left";
 
@@ -94,7 +93,7 @@ struct ProgressReader {
 
 impl ProgressReader {
     fn new(body: Box<dyn AsyncRead + Send + Unpin>, start_bytes: u64, size_bytes: u64) -> Self {
-        // It is hidden where standard error is no terminal.
+        // `indicatif` hides the bar if stderr is not a terminal.
         let bar = ProgressBar::new(size_bytes);
         if let Ok(style) = ProgressStyle::with_template(BAR) {
             bar.set_style(style);

@@ -10,7 +10,7 @@ use crate::cli::output::{Format, json, note, print};
 use crate::cli::rpc;
 use indicatif::BinaryBytes;
 
-/// Asks the daemon for a snapshot, because only the daemon may write backups of the epoch (S16).
+/// Asks the leader's daemon to take a snapshot, because only the daemon may write backups into the current epoch (S16).
 pub(super) fn save(site: &SiteArgs, format: Format) -> Result<(), Failure> {
     let reply = rpc::call_long(site, async |mut client| {
         let report = |span: &str| note(&format!("saving and verifying the snapshot ({span} elapsed)"));

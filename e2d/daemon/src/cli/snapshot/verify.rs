@@ -25,8 +25,8 @@ enum VerifyError {
     Check(String, #[source] CheckError),
 }
 
-/// Verifies a snapshot, and runs a restore drill up to `reaches` if that is set. On a node with a writable backup
-/// store, the result is recorded there for later restores.
+/// Verifies a snapshot. If `reaches` is set, also runs a restore drill up to that revision. On a node with a writable
+/// backup store, records the result there for later restores.
 pub(super) async fn verify(
     catalog: &Catalog,
     item: Item<'_>,
@@ -77,7 +77,8 @@ pub(super) async fn verify(
     Err(Failure::advise(error, hint).reason(code))
 }
 
-/// Records the drill in the backup store. A pass without a comparison is skipped, so the scheduled drill stays due.
+/// Records the drill in the backup store. A pass without a comparison to the cluster is not recorded, so that the
+/// scheduled drill still runs.
 async fn record_drill(catalog: &Catalog, archive: &archive::Archive, report: &DrillReport, by: NodeId) {
     let DrillReport { revision, result, uncompared } = report;
     if uncompared.is_some() && matches!(result, DrillResult::Equal(_)) {

@@ -11,7 +11,7 @@ use camino::Utf8PathBuf;
 use e2d_core::id::LineageId;
 use std::time::Duration;
 
-/// The port of gossip, where an address does not say another.
+/// The default gossip port.
 pub const GOSSIP_PORT: u16 = 7980;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -27,7 +27,7 @@ fn seconds(text: &str) -> Result<Duration, Fault> {
 /// [`PEER_DISCOVERY`] with its parsed value.
 pub static DISCOVERY: Key<Discovery> = PEER_DISCOVERY.decl.read_by(discovery::parse);
 
-/// Whether nobody has to be asked.
+/// Parses `--quorum-loss-policy`. Returns whether recovery is automatic.
 fn auto(text: &str) -> Result<bool, Fault> {
     match text {
         "ask" => Ok(false),
@@ -41,7 +41,6 @@ fn lineage(text: &str) -> Result<LineageId, Fault> {
 }
 
 table! {
-    /// How many voters.
     REQUIRED_CLUSTER_SIZE: Size = Decl::new(
         Section::Cluster,
         "required-cluster-size",
@@ -56,7 +55,6 @@ table! {
         .allowed("1, 3 or 5", "3")
         .read_by(value::size);
 
-    /// Where the others are.
     BOOTSTRAP_ADDRS: Seed = Decl::new(Section::Cluster, "bootstrap-addrs", "ADDR,...", "Gossip addresses of other nodes")
         .shape(Shape::Commas)
         .old_default("none")
@@ -67,7 +65,7 @@ table! {
         .allowed("comma-separated IP addresses or DNS names, with optional ports", "10.0.0.1,10.0.0.2,10.0.0.3")
         .read_by(seed);
 
-    /// How to find the others in a cloud.
+    /// Only validates the value; `DISCOVERY` returns it parsed.
     PEER_DISCOVERY: () = Decl::new(Section::Cluster, "peer-discovery", "KIND[:...]", "Discover the other nodes through EC2")
         .old_default("none")
         .detail(
@@ -78,7 +76,6 @@ table! {
         .allowed("aws-autoscaling-group[:NAME,...] or ec2-tags:KEY=VALUE,...", "aws-autoscaling-group")
         .read_by(|text| discovery::parse(text).map(drop));
 
-    /// The lifecycle hooks to complete.
     LIFECYCLE_HOOKS: Hooks = Decl::new(Section::Cluster, "lifecycle-hooks", "NAME,...", "Auto Scaling lifecycle hooks that e2d completes")
         .default("auto")
         .detail(
@@ -88,7 +85,6 @@ table! {
         .allowed("auto, none, or hook names separated by commas", "etcd-launch,etcd-terminate")
         .read_by(discovery::hooks);
 
-    /// Lets local clients stop before etcd does.
     DRAIN_WAIT_FILE: Utf8PathBuf = Decl::new(
         Section::Cluster,
         "drain-wait-file",
@@ -102,7 +98,6 @@ table! {
         .allowed("a path", "/run/kube-drain/serving")
         .read_by(value::path);
 
-    /// How often slow checks run.
     HEALTH_CHECK_INTERVAL: Duration = Decl::new(
         Section::Cluster,
         "health-check-interval",
@@ -115,7 +110,6 @@ table! {
         .allowed("a duration from 1s to 365d", "1m")
         .read_by(seconds);
 
-    /// How long silence lasts before a voter counts as dead.
     HEALTH_CHECK_TIMEOUT: Duration = Decl::new(
         Section::Cluster,
         "health-check-timeout",
@@ -132,7 +126,7 @@ table! {
         .allowed("a duration from 1s to 365d", "5m")
         .read_by(seconds);
 
-    /// What happens when the majority is lost.
+    /// `true` means `auto`.
     QUORUM_LOSS_POLICY: bool = Decl::new(
         Section::Cluster,
         "quorum-loss-policy",
@@ -150,7 +144,6 @@ table! {
         .allowed("ask or auto", "auto")
         .read_by(auto);
 
-    /// Who knows which machines are gone.
     CLOUD_PROGRAM: Utf8PathBuf = Decl::new(
         Section::Cluster,
         "cloud-program",
@@ -167,7 +160,6 @@ table! {
         .allowed("a path", "/usr/local/bin/e2d-cloud")
         .read_by(value::path);
 
-    /// Whether a pause ends with the next start.
     RESUME: bool = Decl::new(Section::Cluster, "resume", "", "Resume a paused cluster when this node starts")
         .shape(Shape::Switch)
         .default("false")
@@ -175,7 +167,6 @@ table! {
         .allowed("true or false", "true")
         .read_by(value::switch);
 
-    /// Whether what the program before left is taken over.
     IMPORT: bool = Decl::new(
         Section::Cluster,
         "import",
@@ -192,7 +183,6 @@ table! {
         .allowed("true or false", "true")
         .read_by(value::switch);
 
-    /// Which lineage is this cluster's own, whatever its record says.
     LINEAGE: LineageId = Decl::new(
         Section::Cluster,
         "lineage",

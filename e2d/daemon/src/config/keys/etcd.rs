@@ -18,7 +18,7 @@ fn heartbeat(text: &str) -> Result<Duration, Fault> {
     value::whole(1..=10_000, text).map(Duration::from_millis)
 }
 
-/// etcd itself refuses more than 50 000 ms.
+/// Parses the election timeout. etcd rejects more than 50,000 ms.
 fn election(text: &str) -> Result<Duration, Fault> {
     value::whole(5..=50_000, text).map(Duration::from_millis)
 }
@@ -38,40 +38,34 @@ fn defrag(text: &str) -> Result<u64, Fault> {
 }
 
 table! {
-    /// Where etcd is.
     ETCD_BIN_DIR: Utf8PathBuf = Decl::new(Section::Etcd, "etcd-bin-dir", "DIR", "Directory of the etcd and etcdutl binaries")
         .found("`PATH`")
         .allowed("a directory", "/opt/etcd/bin")
         .read_by(value::path);
 
-    /// Where further etcd versions are installed.
     ETCD_VERSIONS_DIR: Utf8PathBuf = Decl::new(Section::Etcd, "etcd-versions-dir", "DIR", "Directory with one subdirectory per etcd release, for `e2d upgrade`")
         .default("/opt/e2d/etcd")
         .allowed("a directory", "/opt/e2d/etcd")
         .read_by(value::path);
 
-    /// etcd's quota.
     ETCD_QUOTA_BYTES: u64 = Decl::new(Section::Etcd, "etcd-quota-bytes", "SIZE", "Database size at which etcd raises NOSPACE and rejects writes")
         .default("8GiB")
         .old_default("2 GiB, not configurable")
         .allowed("bytes, or a number with KiB, MiB, GiB, kB, MB or GB; from 16MiB to 1TiB", "8GiB")
         .read_by(quota);
 
-    /// etcd's heartbeat.
     ETCD_HEARTBEAT_MS: Duration = Decl::new(Section::Etcd, "etcd-heartbeat-ms", "MS", "Raft heartbeat interval")
         .found("100, as in etcd")
         .detail("Use the same value on every node, no lower than the round-trip time between nodes.")
         .allowed("milliseconds from 1 to 10000", "100")
         .read_by(heartbeat);
 
-    /// etcd's election timeout.
     ETCD_ELECTION_MS: Duration = Decl::new(Section::Etcd, "etcd-election-ms", "MS", "Raft election timeout")
         .found("1000, as in etcd")
         .detail("Use the same value on every node, at least five times the heartbeat interval.")
         .allowed("milliseconds from 5 to 50000", "1000")
         .read_by(election);
 
-    /// What etcd forgets by itself.
     ETCD_COMPACTION: Compaction = Decl::new(Section::Etcd, "etcd-compaction", "RETENTION", "Key history to retain during auto-compaction")
         .default("1h")
         .old_default("never")
@@ -82,7 +76,7 @@ table! {
         .allowed("a duration from 1m to 365d, a number of revisions, or off", "1h")
         .read_by(compaction);
 
-    /// When members are defragmented.
+    /// Zero means `off`.
     ETCD_DEFRAG: u64 = Decl::new(Section::Etcd, "etcd-defrag", "SIZE", "Minimum reclaimable space for automatic defragmentation")
         .default("100MiB")
         .old_default("never")
@@ -94,7 +88,6 @@ table! {
         .allowed("bytes, or a number with KiB, MiB, GiB, kB, MB or GB; from 1MiB to 1TiB; or off", "100MiB")
         .read_by(defrag);
 
-    /// Anything else for etcd.
     ETCD_ARG: String = Decl::new(Section::Etcd, "etcd-arg", "FLAG=VALUE", "Extra flag to pass to etcd; repeatable")
         .shape(Shape::Words)
         .detail(

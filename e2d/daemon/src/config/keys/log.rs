@@ -5,14 +5,12 @@ use crate::config::key::{Decl, Key, Places, Section, Shape};
 use crate::config::value::{self, LogFormat, LogLevel};
 
 table! {
-    /// How lines look.
     LOG_FORMAT: LogFormat = Decl::new(Section::Log, "log-format", "FORMAT", "Log format")
         .found("text on a terminal, otherwise json")
         .detail("Logs go to standard error.")
         .allowed("text or json", "json")
         .read_by(value::log_format);
 
-    /// Which lines there are.
     LOG_LEVEL: LogLevel = Decl::new(Section::Log, "log-level", "LEVEL", "Minimum log level")
         .default("info")
         .old_default("info (set by --verbose only)")
@@ -20,7 +18,6 @@ table! {
         .allowed("error, warn, info, debug or trace", "debug")
         .read_by(value::log_level);
 
-    /// The old way to say debug.
     VERBOSE: bool = Decl::new(Section::Log, "verbose", "", "Enable debug logging, like `--log-level debug`")
         .short('v')
         .shape(Shape::Switch)

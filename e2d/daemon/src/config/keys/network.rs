@@ -30,7 +30,6 @@ fn metrics(text: &str) -> Result<Listen, Fault> {
 }
 
 table! {
-    /// The one address that the others reach this node by.
     HOST: IpAddr = Decl::new(Section::Network, "host", "IP", "IP address to advertise to other nodes")
         .found("the default route's source address with TLS or `peer-discovery`, otherwise 127.0.0.1")
         .old_default("the first non-loopback IPv4 address")
@@ -38,7 +37,6 @@ table! {
         .allowed("a unicast IP address", "10.0.0.1")
         .read_by(address::host);
 
-    /// etcd's clients.
     CLIENT_ADDR: Listen = Decl::new(Section::Network, "client-addr", "ADDR", "Listen address for etcd client traffic")
         .default("0.0.0.0:2379")
         .old_default("0.0.0.0:2379")
@@ -46,7 +44,6 @@ table! {
         .allowed(LISTEN, "10.0.0.1:2379")
         .read_by(client);
 
-    /// etcd's peers.
     PEER_ADDR: Listen = Decl::new(Section::Network, "peer-addr", "ADDR", "Listen address for etcd peer traffic")
         .default("0.0.0.0:2380")
         .old_default("0.0.0.0:2380")
@@ -54,7 +51,6 @@ table! {
         .allowed(LISTEN, "10.0.0.1:2380")
         .read_by(peer);
 
-    /// Gossip.
     GOSSIP_ADDR: Listen = Decl::new(Section::Network, "gossip-addr", "ADDR", "Listen address for gossip (UDP and TCP)")
         .default("0.0.0.0:7980")
         .old_default("0.0.0.0:7980")
@@ -62,7 +58,6 @@ table! {
         .allowed(LISTEN, "10.0.0.1:7980")
         .read_by(gossip);
 
-    /// The admin API.
     ADMIN_ADDR: Listen = Decl::new(Section::Network, "admin-addr", "ADDR", "Listen address for the admin API")
         .default("0.0.0.0:7981")
         .detail(
@@ -73,7 +68,6 @@ table! {
         .allowed(LISTEN, "10.0.0.1:7981")
         .read_by(admin);
 
-    /// Metrics.
     METRICS_ADDR: Listen = Decl::new(
         Section::Network,
         "metrics-addr",

@@ -6,7 +6,6 @@ use crate::config::value::{self, Label};
 use camino::Utf8PathBuf;
 
 table! {
-    /// Where the data lies.
     DATA_DIR: Utf8PathBuf = Decl::new(Section::Node, "data-dir", "DIR", "Data directory of etcd and e2d")
         .default("data")
         .old_default("data")
@@ -17,7 +16,6 @@ table! {
         .allowed("a directory, created if missing", "/var/lib/etcd/data")
         .read_by(value::path);
 
-    /// What tells an empty disk from one that is not mounted.
     DATA_DISK: Utf8PathBuf = Decl::new(Section::Node, "data-disk", "FILE", "Device or marker file to wait for at startup")
         .detail(
             "Either the block device that must hold the data directory, or a file that exists only while the disk is \
@@ -27,7 +25,6 @@ table! {
         .allowed("a device, or a file on the disk", "/var/lib/etcd/.mounted")
         .read_by(value::path);
 
-    /// A label for people.
     NAME: Label = Decl::new(Section::Node, "name", "NAME", "Human-readable node name")
         .found("the name last set for this data directory, otherwise the hostname")
         .old_default("the member name in the data directory, otherwise 16 random hexadecimal digits")
@@ -38,7 +35,6 @@ table! {
         .allowed("1 to 128 letters, digits, dots, dashes and underscores", "controller-1")
         .read_by(value::label);
 
-    /// The file that holds keys.
     CONFIG: Utf8PathBuf = Decl::new(Section::Node, "config", "FILE", "TOML configuration file")
         .places(Places::NotFile)
         .detail("Keys are flag names without the leading `--`. An unknown key is an error.")

@@ -12,7 +12,6 @@ fn gone(_: &str) -> Result<(), Fault> {
 }
 
 table! {
-    /// `DigitalOcean`'s token.
     DO_ACCESS_TOKEN: () = Decl::new(Section::Refused, "do-access-token", "TOKEN", "DigitalOcean API token")
         .old_default("none")
         .allowed(NOTHING, "")
@@ -20,7 +19,6 @@ table! {
         .secret()
         .read_by(gone);
 
-    /// `DigitalOcean`'s credential for Spaces.
     DO_SPACES_KEY: () = Decl::new(Section::Refused, "do-spaces-key", "ID", "DigitalOcean Spaces key")
         .old_default("none")
         .allowed(NOTHING, "")
@@ -28,7 +26,6 @@ table! {
         .secret()
         .read_by(gone);
 
-    /// `DigitalOcean`'s credential for Spaces.
     DO_SPACES_SECRET: () = Decl::new(Section::Refused, "do-spaces-secret", "SECRET", "DigitalOcean Spaces secret")
         .old_default("none")
         .allowed(NOTHING, "")

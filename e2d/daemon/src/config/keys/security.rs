@@ -9,7 +9,6 @@ const CERTIFICATE: &str = "a PEM certificate file";
 const PRIVATE_KEY: &str = "a PEM private key file, readable only by its owner";
 
 table! {
-    /// Permission to be open.
     INSECURE: bool = Decl::new(
         Section::Security,
         "insecure",
@@ -25,13 +24,11 @@ table! {
         .allowed("true or false", "true")
         .read_by(value::switch);
 
-    /// etcd's authority.
     CA_CERT: Utf8PathBuf = Decl::new(Section::Security, "ca-cert", "FILE", "etcd CA certificate")
         .old_default("none")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/ca.crt")
         .read_by(value::path);
 
-    /// The authority's key.
     CA_KEY: Utf8PathBuf = Decl::new(Section::Security, "ca-key", "FILE", "etcd CA private key")
         .old_default("none")
         .detail(
@@ -42,39 +39,33 @@ table! {
         .allowed(PRIVATE_KEY, "/etc/kubernetes/etcd/pki/ca.key")
         .read_by(value::path);
 
-    /// This node among etcd's peers.
     PEER_CERT: Utf8PathBuf = Decl::new(Section::Security, "peer-cert", "FILE", "TLS certificate for etcd peer traffic")
         .old_default("none")
         .detail("It must allow both server and client authentication.")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/peer.crt")
         .read_by(value::path);
 
-    /// Its key.
     PEER_KEY: Utf8PathBuf = Decl::new(Section::Security, "peer-key", "FILE", "Private key of `peer-cert`")
         .old_default("none")
         .allowed(PRIVATE_KEY, "/etc/kubernetes/etcd/pki/peer.key")
         .read_by(value::path);
 
-    /// This node towards its clients.
     SERVER_CERT: Utf8PathBuf = Decl::new(Section::Security, "server-cert", "FILE", "TLS server certificate for etcd client traffic")
         .old_default("none")
         .detail("The admin API and a non-loopback metrics listener also use it.")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/server.crt")
         .read_by(value::path);
 
-    /// Its key.
     SERVER_KEY: Utf8PathBuf = Decl::new(Section::Security, "server-key", "FILE", "Private key of `server-cert`")
         .old_default("none")
         .allowed(PRIVATE_KEY, "/etc/kubernetes/etcd/pki/server.key")
         .read_by(value::path);
 
-    /// The etcd user.
     ETCD_USER: String = Decl::new(Section::Security, "etcd-user", "NAME", "etcd user that e2d logs in as with `etcd-password-file`")
         .default("root")
         .allowed("a user with the root role", "e2d")
         .read_by(value::user);
 
-    /// That user's passwords.
     ETCD_PASSWORD_FILE: Utf8PathBuf = Decl::new(
         Section::Security,
         "etcd-password-file",
@@ -89,7 +80,6 @@ table! {
         .allowed("files that are not world-readable, separated by commas", "/etc/e2d/etcd.password")
         .read_by(value::path);
 
-    /// Login by certificate.
     ETCD_CERT_AUTH: bool = Decl::new(
         Section::Security,
         "etcd-cert-auth",
@@ -102,7 +92,6 @@ table! {
         .allowed("true or false", "true")
         .read_by(value::switch);
 
-    /// Keys of gossip.
     GOSSIP_KEY_FILE: Utf8PathBuf = Decl::new(
         Section::Security,
         "gossip-key-file",

@@ -75,7 +75,7 @@ fn age(text: &str) -> Result<Duration, Fault> {
     span::at_least(Duration::ZERO, text)
 }
 
-/// `24h,7d/1h`: all for a day, then one an hour for a week.
+/// Parses a retention policy. `24h,7d/1h` keeps every snapshot for a day, then one per hour for a week.
 fn keep(text: &str) -> Result<Rules, Fault> {
     let step = |text: &str| {
         let (age, every) = text.trim().split_once('/').unwrap_or((text.trim(), "0"));
@@ -91,7 +91,6 @@ fn on(text: &str) -> Result<(), Fault> {
 }
 
 table! {
-    /// Where backups go.
     SNAPSHOT_URL: StoreUrl = Decl::new(Section::Snapshots, "snapshot-url", "URL", "Backup store: a directory or an S3 bucket")
         .old_names(&["snapshot-backup-url"])
         .found("`file://<data-dir>/e2d/store/` for a single node, otherwise none")
@@ -106,7 +105,6 @@ table! {
         .allowed("file://DIR/, s3://BUCKET/PREFIX/ or none", "file:///mnt/backups/")
         .read_by(store::parse);
 
-    /// Who asks for a bucket.
     AWS_ACCESS_KEY: String = Decl::new(Section::Snapshots, "aws-access-key", "ID", "AWS access key ID for an S3 backup store")
         .found("the AWS default credential chain")
         .old_default("none (ignored)")
@@ -114,7 +112,6 @@ table! {
         .secret()
         .read_by(word);
 
-    /// How it shows that it is the one.
     AWS_SECRET_KEY: SecretString = Decl::new(Section::Snapshots, "aws-secret-key", "KEY", "AWS secret access key for an S3 backup store")
         .found("the AWS default credential chain")
         .old_default("none (ignored)")
@@ -123,7 +120,6 @@ table! {
         .secret()
         .read_by(secret);
 
-    /// What a session is called.
     AWS_ROLE_SESSION_NAME: String = Decl::new(
         Section::Snapshots,
         "aws-role-session-name",
@@ -135,7 +131,6 @@ table! {
         .allowed("a session name", "e2d")
         .read_by(word);
 
-    /// How often.
     SNAPSHOT_INTERVAL: Duration = Decl::new(Section::Snapshots, "snapshot-interval", "DURATION", "Interval between snapshots")
         .default("1h")
         .old_default("25m (upstream 1m)")
@@ -146,7 +141,6 @@ table! {
         .allowed("a duration from 1s to 365d", "1h")
         .read_by(interval);
 
-    /// How often one is restored for practice.
     DRILL_INTERVAL: Duration = Decl::new(Section::Snapshots, "drill-interval", "DURATION", "Interval between restore drills")
         .default("24h")
         .detail(
@@ -158,7 +152,6 @@ table! {
         .allowed("0, or a duration from 1s to 365d", "7d")
         .read_by(interval_or_never);
 
-    /// How many of which age.
     SNAPSHOT_KEEP: Rules = Decl::new(Section::Snapshots, "snapshot-keep", "AGE/INTERVAL,...", "Backup retention policy")
         .default("24h,7d/1h,30d/1d,365d/7d")
         .detail(
@@ -171,7 +164,6 @@ table! {
         .allowed("comma-separated AGE[/INTERVAL] tiers in increasing order", "48h,30d/1d")
         .read_by(keep);
 
-    /// How long.
     SNAPSHOT_RETENTION_TIME: Duration = Decl::new(
         Section::Snapshots,
         "snapshot-retention-time",
@@ -184,7 +176,6 @@ table! {
         .allowed("0, or a duration up to 365d", "72h")
         .read_by(age);
 
-    /// Whether archives are compressed: always.
     SNAPSHOT_COMPRESSION: () = Decl::new(Section::Snapshots, "snapshot-compression", "", "Compress backups with zstd")
         .shape(Shape::Switch)
         .default("true")
@@ -193,7 +184,6 @@ table! {
         .effect(Effect::Gone("remove this setting or set it to true; backups are always compressed"))
         .read_by(on);
 
-    /// Whether archives are encrypted.
     SNAPSHOT_ENCRYPTION: Encryption = Decl::new(Section::Snapshots, "snapshot-encryption", "", "Encrypt new backups and reject unencrypted ones")
         .shape(Shape::Switch)
         .found("`true` if a master key is configured")
@@ -206,7 +196,6 @@ table! {
         .allowed("true, false, file, passphrase or kms", "true")
         .read_by(encryption);
 
-    /// The master keys as files.
     SNAPSHOT_KEY_FILE: Utf8PathBuf = Decl::new(
         Section::Snapshots,
         "snapshot-key-file",
@@ -222,7 +211,6 @@ table! {
         .allowed("files separated by commas", "/etc/e2d/backup.key")
         .read_by(value::path);
 
-    /// The master key as a passphrase.
     SNAPSHOT_PASSPHRASE_FILE: Utf8PathBuf = Decl::new(Section::Snapshots, "snapshot-passphrase-file", "FILE,...", "Backup passphrase files; the first encrypts, and all decrypt")
         .shape(Shape::Commas)
         .detail("Each file holds one line of at least 16 characters. If a key file is also configured, passphrases \
@@ -230,7 +218,6 @@ table! {
         .allowed("files separated by commas", "/etc/e2d/backup.passphrase")
         .read_by(value::path);
 
-    /// The master key in KMS.
     SNAPSHOT_KMS_KEY: KmsArn = Decl::new(
         Section::Snapshots,
         "snapshot-kms-key",
@@ -246,14 +233,12 @@ table! {
         .allowed("comma-separated KMS key ARNs", "arn:aws:kms:eu-west-1:111122223333:key/1234abcd")
         .read_by(kms);
 
-    /// S3's server-side encryption.
     SNAPSHOT_SSE: Sse = Decl::new(Section::Snapshots, "snapshot-sse", "MODE", "Server-side encryption to request from S3")
         .found("the bucket's default encryption")
         .detail("Set it if the bucket policy requires the header. It is independent of `snapshot-encryption`.")
         .allowed("AES256, aws:kms, aws:kms:dsse, or the ARN of a KMS key", "AES256")
         .read_by(sse);
 
-    /// Whether the bucket's lifecycle rules are written.
     SNAPSHOT_LIFECYCLE: RuleMode = Decl::new(Section::Snapshots, "snapshot-lifecycle", "MODE", "Manage the bucket's lifecycle rules, or only check them")
         .default("manage")
         .detail(
@@ -263,7 +248,6 @@ table! {
         .allowed("manage or check", "check")
         .read_by(rule_mode);
 
-    /// How long changes are gathered.
     DELTA_INTERVAL: Duration = Decl::new(Section::Snapshots, "delta-interval", "DURATION", "Interval between deltas (incremental backups)")
         .default("1s")
         .detail(
@@ -274,7 +258,6 @@ table! {
         .allowed("0, or a duration from 100ms to 365d", "1s")
         .read_by(delta);
 
-    /// How many changes are gathered.
     DELTA_SIZE: u64 = Decl::new(Section::Snapshots, "delta-size", "SIZE", "Size of buffered changes that triggers a delta before `delta-interval`")
         .default("1MiB")
         .allowed("a size from 4KiB to 64MiB", "1MiB")

@@ -13,11 +13,11 @@ use e2d_etcd::launch::Extra;
 use e2d_pki::SecretSource;
 use std::time::Duration;
 
-/// What etcd does when it is not told.
+/// etcd's default heartbeat interval and election timeout.
 const ETCD_HEARTBEAT: Duration = Duration::from_millis(100);
 const ETCD_ELECTION: Duration = Duration::from_secs(1);
 
-/// What mutual TLS needs, besides the key of gossip.
+/// The keys that mutual TLS requires. A gossip key is required too.
 const TLS_FILES: [&Key<Utf8PathBuf>; 5] =
     [&keys::CA_CERT, &keys::SERVER_CERT, &keys::SERVER_KEY, &keys::PEER_CERT, &keys::PEER_KEY];
 
@@ -96,7 +96,7 @@ impl Reader<'_> {
         Ok(Login { endpoint: None, key, session })
     }
 
-    /// How clients reach etcd. A host is only known if it was said.
+    /// Reads how clients connect to etcd. The host is `None` unless it is configured.
     pub(super) fn reach(&mut self, site: Read<Site>) -> Read<Reach> {
         let host = self.optional(&keys::HOST);
         let client = self.one(&keys::CLIENT_ADDR);
@@ -122,7 +122,7 @@ impl Reader<'_> {
         }
     }
 
-    /// The files of mutual TLS: all, or none.
+    /// Reads the TLS and gossip key files. Either all or none of the required ones must be set.
     pub(super) fn keys(&mut self) -> Read<Option<Keys>> {
         let files = TLS_FILES.map(|key| self.path(key));
         let ca_key = self.path(&keys::CA_KEY);
@@ -157,7 +157,8 @@ impl Reader<'_> {
         }
     }
 
-    /// The authority's key may stand in the list too, so that gossip can move away from it and back.
+    /// Reads `--gossip-key-file`. The list may include the CA key, so that gossip can rotate away from the derived key
+    /// and back.
     fn gossip_keys(
         &mut self,
         files: Vec<(Utf8PathBuf, Origin)>,
@@ -224,7 +225,7 @@ impl Reader<'_> {
                 heartbeat_ms: actual_heartbeat.as_millis() as u64,
             });
         }
-        // Each was read by itself before; what is left is that two of them say one thing.
+        // Each flag was already validated on its own, so only a duplicate can fail here.
         match Extra::parse(args?.into_iter().map(|(arg, _)| arg)) {
             Ok(extra) => Ok(Etcd {
                 quota_bytes: quota?.0,
@@ -254,7 +255,8 @@ impl Reader<'_> {
         })
     }
 
-    /// `--verbose` is a flag that says debug, and so wins over variable and file.
+    /// Reads the logging settings. `--verbose` counts as the flag `--log-level debug`, so it overrides the environment
+    /// and the file.
     pub(super) fn log(&mut self) -> Read<Log> {
         let format = self.optional(&keys::LOG_FORMAT);
         let level = self.one(&keys::LOG_LEVEL);

@@ -8,7 +8,7 @@ use crate::config::key::{Decl, Default, Key};
 use crate::config::problem::{Origin, Problem, Refused};
 use camino::Utf8PathBuf;
 
-/// At least one problem has been noted.
+/// Marks a failure whose errors are already recorded in the `Reader`.
 pub(super) struct Noted;
 
 pub(super) type Read<T> = Result<T, Noted>;
@@ -25,7 +25,7 @@ impl<'a> Reader<'a> {
         Ok(Self { given, entries, problems })
     }
 
-    /// The value, if nothing at all is wrong.
+    /// Returns the value, unless any error was recorded.
     pub(super) fn finish<T>(self, value: Read<T>) -> Result<T, Refused> {
         match value {
             Ok(value) if self.problems.is_empty() => Ok(value),
@@ -33,7 +33,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A key's value, or its default's.
+    /// Returns a key's value, or else its fixed default.
     pub(super) fn one<T>(&mut self, key: &'static Key<T>) -> Read<(T, Origin)> {
         let said = match (self.said(&key.decl)?, key.decl.default) {
             (Some(said), _) => said,
@@ -43,7 +43,7 @@ impl<'a> Reader<'a> {
         self.understand(key, said)?.into_iter().next().ok_or(Noted)
     }
 
-    /// A key's value if it was said.
+    /// Returns a key's value, if it is set.
     pub(super) fn optional<T>(&mut self, key: &'static Key<T>) -> Read<Option<(T, Origin)>> {
         match self.said(&key.decl)? {
             Some(said) => self.understand(key, said).map(|values| values.into_iter().next()),
@@ -51,7 +51,7 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// A list's values; none if it was not said.
+    /// Returns a list key's values; empty if it is not set.
     pub(super) fn many<T>(&mut self, key: &'static Key<T>) -> Read<Vec<(T, Origin)>> {
         match self.said(&key.decl)? {
             Some(said) => self.understand(key, said),

@@ -1,4 +1,5 @@
-//! Repeats the plan's auth check just before a restore, when the snapshot may be unverified or the record newer.
+//! Repeats the planner's check for an etcd authentication rollback just before a restore, because the snapshot may be
+//! unverified or the stored auth record newer.
 
 use super::Executor;
 use crate::auth::{self, InspectError};
@@ -20,7 +21,7 @@ impl Executor {
     ) -> Result<(), String> {
         let view = auth::inspect((store, &self.context.archive_keys), contents, archive, &self.context.home).await;
         if matches!(view, Err(InspectError::Damaged(_))) {
-            // Records the damage, so that the plan can fall back.
+            // Record the damage in the backup store, so that the planner can fall back to another snapshot.
             self.verify_stored(archive.id, world).await;
         }
         let view = view.map_err(|error| chain(&error))?;

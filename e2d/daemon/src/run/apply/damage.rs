@@ -1,4 +1,5 @@
-//! Tells damaged data from other causes of a failed final snapshot, so that a recovery can continue without that disk.
+//! Distinguishes corrupt data from other causes of a failed final snapshot, so that a recovery can continue without
+//! that disk.
 
 use super::Executor;
 use crate::run::event::Event;
@@ -11,7 +12,7 @@ use e2d_etcd::programs::Program;
 use e2d_etcd::scratch::{self, Scratch, ScratchError};
 use std::time::Duration;
 
-/// Log text that blames the machine rather than the data.
+/// Log texts which show that the host ran out of a resource, so the data is not the cause.
 const EXHAUSTED: [&str; 5] =
     ["no space left", "quota exceeded", "out of memory", "cannot allocate memory", "too many open files"];
 const CONTROL_TIMEOUT: Duration = Duration::from_secs(30);
@@ -35,8 +36,8 @@ pub(super) async fn is_caused_by_data(error: &ScratchError, program: &Program, d
 }
 
 impl Executor {
-    /// Reports the local data as unreadable, except during a pause, which promises to lose no write, or if a new etcd
-    /// binary may be the cause.
+    /// Reports the local data as unreadable during a recovery or restore. Does nothing during a pause, which guarantees
+    /// that no write is lost, or if a newly installed etcd version may be the cause.
     pub(super) async fn report_damage(&self, world: &World, error: String) {
         let ending = world.lineage().and_then(|lineage| lineage.ending.as_ref());
         if ending.is_some_and(|ending| ending.next != Next::Rest) && !upgrade::is_unproven(world) {
