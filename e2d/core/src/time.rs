@@ -5,15 +5,15 @@ use std::fmt;
 use std::ops::{Add, Sub};
 use std::time::Duration;
 
-/// A moment on this process's own monotonic clock: microseconds since an arbitrary origin.
+/// A point on this process's monotonic clock, in microseconds since an arbitrary origin.
 ///
-/// Moments of two processes cannot be compared, and none of them says what a wall clock shows.
+/// It cannot be compared between processes, or converted to wall-clock time.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Moment(pub u64);
 
 impl Moment {
-    /// How long ago `earlier` was; zero when it lies ahead.
+    /// Returns the time elapsed since `earlier`, or zero if `earlier` is in the future.
     #[must_use]
     pub fn since(self, earlier: Self) -> Duration {
         Duration::from_micros(self.0.saturating_sub(earlier.0))

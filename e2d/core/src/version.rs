@@ -6,9 +6,7 @@ use std::fmt;
 /// The etcd release `3.minor.patch`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Release {
-    /// The minor version.
     pub minor: u16,
-    /// The patch version.
     pub patch: u16,
 }
 

@@ -10,25 +10,25 @@ use crate::quorum::majority;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// A durable promise to found a cluster with exactly these disks.
+/// A durable vote to bootstrap a cluster with exactly these nodes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Vow {
-    /// Rises with each proposal; begins with 1.
+    /// Starts at 1 and increases with each proposal.
     pub round: u64,
-    /// The founders, in ascending order.
+    /// The initial members, in ascending order.
     pub founders: BTreeSet<NodeId>,
 }
 
 impl Vow {
-    /// Whether a disk that made `earlier` vows may make this one.
+    /// Returns whether a node that has cast the `earlier` votes may cast this one.
     #[must_use]
     pub fn may_follow(&self, earlier: &[Self]) -> bool {
         let shares_majority = |set: &BTreeSet<NodeId>| set.intersection(&self.founders).count() >= majority(set.len());
         earlier.iter().all(|vow| vow.round < self.round && shares_majority(&vow.founders))
     }
 
-    /// The id of the lineage and the nonce of the claim that this proposal, once vowed by all, founds.
-    /// Two proposals never share either.
+    /// Returns the lineage ID and claim nonce of the cluster that this proposal bootstraps once all its nodes have
+    /// voted. Two proposals never share either.
     #[must_use]
     pub fn founds(&self) -> (LineageId, Nonce) {
         let mut bytes = b"e2d vow 1".to_vec();
@@ -48,11 +48,11 @@ mod tests {
         nodes.iter().copied().map(NodeId).collect()
     }
 
-    /// Per disk: the proposals it vowed to, oldest first, and whether it started the last.
+    /// For each node: the proposals that it voted for, oldest first, and whether it started etcd for the last one.
     type Disks = [(Vec<usize>, bool); 5];
 
-    /// Explores every order in which five disks can vow and start, and tells whether two proposals
-    /// ever both had a majority of started disks. `allowed(next, earlier)` is asked of each pair.
+    /// Explores every order in which five nodes can vote and start etcd, and returns whether two proposals can both get
+    /// a majority of started nodes. `allowed(next, earlier)` decides whether one vote may follow another.
     fn can_split(proposals: &[Vow], allowed: impl Fn(&Vow, &Vow) -> bool) -> bool {
         let members: Vec<Vec<usize>> =
             proposals.iter().map(|vow| vow.founders.iter().map(|node| node.0 as usize - 1).collect()).collect();
@@ -89,7 +89,7 @@ mod tests {
         (1..=2).flat_map(|round| sets.map(|founders| Vow { round, founders: set(founders) })).collect()
     }
 
-    /// S1 without a store, among fewer than 2 N disks.
+    /// S1 without a backup store, with fewer than 2N nodes.
     #[test]
     fn no_two_proposals_can_both_start() {
         let shared_pair = proposals([&[1, 2, 3], &[1, 2, 4], &[1, 2, 5]]);
@@ -99,7 +99,7 @@ mod tests {
         assert!(!can_split(&chain, rule));
     }
 
-    /// Each half of the rule is needed: without it the same search finds two clusters.
+    /// Both conditions of the voting rule are needed: with only one, the same search finds a split brain.
     #[test]
     fn either_half_of_the_rule_alone_splits() {
         let chain = proposals([&[1, 2, 3], &[2, 3, 4], &[3, 4, 5]]);

@@ -1,7 +1,8 @@
 //! The node state that each node publishes through gossip.
 //!
-//! It is versioned by the node's own counter, so a delayed update never overrides a newer one. Phase, place, seal and
-//! former IDs are persisted before they are published; the other fields are hints. A node is trusted only about itself.
+//! It is versioned by the node's own counter, so a delayed update never overrides a newer one. The fields `phase`,
+//! `place`, `seal` and `former` are persisted before they are published; the others are hints. A node is trusted only
+//! about itself.
 
 use crate::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 use crate::lineage::{LaunchInfo, LineageState};
@@ -11,144 +12,139 @@ use crate::vow::Vow;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The first byte of an encoded word. A later version may append fields and keep it: to [`Word`] itself, and to nothing in it.
+/// The first byte of an encoded node state. A later release can keep this version if it only appends fields to [`Word`]
+/// itself, and not to a nested type.
 const VERSION: u8 = 1;
-/// More bytes than the default values of all the fields that were ever appended.
+/// Zero bytes appended before decoding. Must exceed the encoded size of the defaults of all fields that were ever
+/// appended.
 const LATER: usize = 64;
 
-/// What a node's own look at the store showed.
+/// Result of this node's last poll of the backup store.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum StoreWord {
-    /// None is configured.
+    /// No backup store is configured.
     #[default]
     None,
-    /// Not looked yet, or the look failed.
+    /// The store has not been polled yet, or the poll failed.
     Unknown,
-    /// Reached, and there is no lineage and no archive.
+    /// The store has no lineage object and no backups.
     Absent,
-    /// Reached, and there is this lineage.
+    /// The store has the object of this lineage.
     Lineage(LineageId),
-    /// Reached; no lineage, but archives.
+    /// The store has backups, but no lineage object.
     ArchivesOnly,
-    /// Reached, again and again, and this lineage, which another node sees in its store, is not there.
+    /// Repeated polls did not find this lineage, although another node sees it in its store.
     Differs(LineageId),
 }
 
-/// What a node's own etcd does.
+/// The state of a node's local etcd.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum EtcdWord {
-    /// Does not run.
     #[default]
     Stopped,
-    /// Runs, for e2d alone.
+    /// Running, but closed to all clients except e2d.
     Gated,
-    /// Runs, for clients.
+    /// Running and open to clients.
     Open,
 }
 
-/// How a disk's raft log ends: what an election is decided by.
+/// The end of a disk's raft log, which decides whether it could win an election.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Log {
     /// The term of the last entry.
     pub term: u64,
-    /// Its index.
+    /// The index of the last entry.
     pub index: u64,
-    /// Who votes by then.
+    /// The voters as of the last entry.
     pub voters: Vec<MemberId>,
-    /// Who votes by what it knows to be committed: who may elect it.
+    /// The voters as of the last entry known to be committed. These can elect the member.
     pub electors: Vec<MemberId>,
 }
 
-/// How far a disk's etcd may have come in the disk's place.
+/// How far etcd may have run on this disk as a member of its current cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Past {
-    /// It was never started.
+    /// etcd was never started.
     #[default]
     NeverRan,
-    /// It may have spoken to other members.
+    /// etcd may have exchanged raft messages with other members.
     Ran,
-    /// It may have served clients.
+    /// etcd may have served clients.
     Opened,
 }
 
-/// The digest of a member's whole keyspace at a revision (etcd's `HashKV`).
+/// The hash of a member's whole keyspace at a revision (etcd's `HashKV`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KvHash {
-    /// At which revision.
     pub revision: Revision,
-    /// The revision up to which history was compacted: only equal ones can be compared.
+    /// The compaction revision. Hashes are comparable only if it is equal.
     pub compacted: Revision,
-    /// The digest.
     pub hash: u32,
 }
 
-/// How large a member's database is.
+/// The size and quota of a member's database.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Space {
-    /// Its file.
+    /// The size of the database file.
     pub file_bytes: u64,
-    /// What of that is in use. What a compaction has freed, etcd 3.4 notices at the next write alone.
+    /// The part of the file that is in use. After a compaction, etcd 3.4 updates this only at the next write.
     pub used_bytes: u64,
-    /// The size at which etcd takes no more writes; 0: none.
+    /// The size at which etcd rejects writes; 0 means no quota.
     pub quota_bytes: u64,
 }
 
 impl Space {
-    /// What a defragmentation would gain.
+    /// Returns the space that a defragmentation would free.
     #[must_use]
     pub fn gain_bytes(self) -> u64 {
         self.file_bytes.saturating_sub(self.used_bytes)
     }
 
-    /// Whether the file is near its quota: above four fifths of it.
+    /// Returns whether the file exceeds 80% of its quota.
     #[must_use]
     pub fn is_tight(self) -> bool {
         self.quota_bytes > 0 && self.file_bytes > self.quota_bytes / 5 * 4
     }
 }
 
-/// How far a node's etcd has come.
+/// The raft position and health of a node's etcd.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
     /// Raft term.
     pub term: u64,
-    /// Raft index applied.
+    /// The applied raft index.
     pub index: u64,
-    /// Store revision.
+    /// The keyspace revision.
     pub revision: Revision,
-    /// Whether it leads.
+    /// Whether this member is the leader.
     pub leads: bool,
-    /// Whether a linearizable read through it worked lately.
+    /// Whether a linearizable read through this member recently succeeded.
     pub serves: bool,
 }
 
-/// A seat in the cluster, offered to one node.
+/// The leader's offer of a member slot to one node, which then joins as a learner.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Invitation {
-    /// For whom.
+    /// The invited node.
     pub node: NodeId,
     /// The epoch of the cluster.
     pub epoch: Epoch,
-    /// The claim that founded it.
+    /// The nonce of the claim that started the epoch.
     pub claim: Nonce,
-    /// etcd's id of the cluster.
     pub cluster: ClusterId,
-    /// The learner's raft id.
+    /// The learner's member ID.
     pub member: MemberId,
-    /// Name and peer URL of every member, the newcomer included: `--initial-cluster`.
+    /// The name and peer URL of every member, including the joining one, for `--initial-cluster`.
     pub members: Vec<(String, String)>,
 }
 
-/// The newest lineage copy that a node has.
+/// Identifies the newest copy of the lineage object that a node has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Known {
-    /// Which lineage.
     pub lineage: LineageId,
-    /// Its epoch.
     pub epoch: Epoch,
-    /// How often the object was written.
+    /// The number of times that the object has been written.
     pub seq: u64,
-    /// Where the epoch stands.
     pub state: LineageState,
 }
 
@@ -176,63 +172,61 @@ pub enum DataFault {
     Corrupt,
 }
 
-/// A node's word about itself.
+/// The state that a node gossips about itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent fields of a wire format")]
 pub struct Word {
-    /// The name its etcd runs under, or would: a label, then the node id.
+    /// The etcd member name that it uses or would use: a label followed by the node ID.
     pub name: String,
-    /// Where other members reach its etcd.
     pub peer_url: String,
-    /// Where clients reach its etcd.
     pub client_url: String,
-    /// The machine's own id.
+    /// The machine ID, from `/etc/machine-id`.
     pub machine: String,
-    /// Whether its data directory is a mount of its own now.
+    /// Whether the data directory is currently on its own mount.
     pub mounted: bool,
-    /// The cloud's name of the machine.
+    /// The cloud instance ID.
     pub instance: Option<String>,
-    /// The zone it stands in.
+    /// The availability zone.
     pub zone: Option<String>,
-    /// Ids that this disk gave up.
+    /// The node IDs that this disk has retired.
     pub former: Vec<NodeId>,
-    /// Where the disk stands.
+    /// Its role in its lineage.
     pub phase: Phase,
-    /// The cluster it belongs to.
+    /// Its membership: the lineage, epoch, cluster and member that its data belongs to.
     pub place: Option<Place>,
-    /// Counts the starts of etcd on this disk.
+    /// The number of times that etcd has been started on this disk.
     pub start: u64,
-    /// The `seq` that its seal was made under.
+    /// The `seq` of the lineage object under which this disk was sealed.
     pub seal: Option<u64>,
-    /// Whether the data directory holds etcd's data.
+    /// Whether the data directory may hold etcd data. False only if it is known to be empty.
     pub has_data: bool,
-    /// Its last vow.
+    /// Its last bootstrap vote.
     pub vow: Option<Vow>,
-    /// The disks of all its vows: any later one must be to a majority of each.
+    /// The node sets of all its bootstrap votes. A later vote must include a majority of each.
     pub bound: Vec<BTreeSet<NodeId>>,
-    /// The newest lineage copy it has.
+    /// The newest copy of the lineage object that it has.
     pub known: Option<Known>,
-    /// What it sees of the store.
+    /// The result of its last poll of the backup store.
     pub store: StoreWord,
-    /// What its etcd does.
     pub etcd: EtcdWord,
-    /// How far its etcd has come; `None` while it does not answer.
+    /// `None` while etcd does not answer.
     pub progress: Option<Progress>,
-    /// The digest of a restored keyspace.
+    /// The keyspace hash after a restore.
     pub hash: Option<KvHash>,
-    /// How many bytes of a restore are done, while one goes on.
+    /// The bytes restored so far, while a restore is in progress.
     pub restored_bytes: Option<u64>,
-    /// The claim that it cannot found.
+    /// The claim for which its restore or final snapshot has repeatedly failed.
     pub failed: Option<Nonce>,
-    /// The seat that it, as the leader, offers.
+    /// The member slot that it offers to a joining node, if it is the leader.
     pub invitation: Option<Invitation>,
-    /// How far its etcd may have come there.
+    /// How far etcd may have run as the member in `place`.
     pub past: Past,
-    /// How its etcd's log ends, while it is sealed: without voters if it cannot be read, and `None` until somebody has tried.
+    /// The end of its raft log, while the disk is sealed. `None` until the log has been inspected; without voters if it
+    /// is unreadable.
     pub log: Option<Log>,
-    /// How large its etcd's database is; `None` while it does not answer.
+    /// The size of its etcd database; `None` while etcd does not answer.
     pub space: Option<Space>,
-    /// Whether its etcd's database is being archived.
+    /// Whether a snapshot of its etcd is being taken.
     pub archives: bool,
     /// Where and when its instance was launched.
     pub launch: Option<LaunchInfo>,
@@ -246,26 +240,25 @@ pub struct Word {
     pub versions: Option<Versions>,
 }
 
-/// A word that cannot be read. It was dropped; the node's earlier word holds.
+/// A gossiped node state that cannot be decoded. It is dropped, and the node's previous state stays in effect.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
-    /// A version that this e2d does not know.
     #[error("unsupported node state version {0} (this e2d supports version {VERSION})")]
     UnknownVersion(u8),
-    /// Damaged, or of a newer version than it says.
+    /// The data is corrupt, or in a newer format than its version byte claims.
     #[error("malformed node state: {0}")]
     Malformed(String),
 }
 
 impl Word {
-    /// Writes the word.
+    /// Encodes the state for gossip.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         postcard::to_extend(self, vec![VERSION]).unwrap_or_default()
     }
 
-    /// Reads a word. What a later version appended is ignored here, and relayed untouched by gossip; what an earlier one did not know yet is as by
-    /// default, which is written as zeros.
+    /// Decodes a gossiped state. Fields appended by a newer e2d are ignored here, and gossip relays them unchanged.
+    /// Fields that an older e2d lacks get their defaults, which encode as zeros.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         match bytes.split_first() {
             Some((&VERSION, body)) => postcard::from_bytes(&[body, &[0; LATER]].concat())
@@ -275,8 +268,8 @@ impl Word {
         }
     }
 
-    /// Whether the node may still found or join any cluster: it has never started etcd in one, and holds no data of
-    /// which nobody knows whose it is.
+    /// Returns whether the node can still become an initial or joining member of any cluster. It must be empty, with no
+    /// data of unknown origin, or an initial member that has never served clients.
     #[must_use]
     pub fn is_free(&self) -> bool {
         match self.phase {
@@ -286,32 +279,34 @@ impl Word {
         }
     }
 
-    /// Whether the disk says that nothing is on it, of any cluster.
+    /// Returns whether the node reports that it belongs to no cluster and has no data.
     #[must_use]
     pub fn holds_nothing(&self) -> bool {
         self.phase == Phase::Empty && !self.has_data
     }
 
-    /// Whether the disk holds, or may hold, data of this epoch that it has not given up.
+    /// Returns whether the node has, or may have, data of this epoch that it has not retired.
     #[must_use]
     pub fn holds(&self, lineage: LineageId, epoch: Epoch) -> bool {
         let here = self.place.is_some_and(|place| place.lineage == lineage && place.epoch == epoch);
         here && matches!(self.phase, Phase::Member | Phase::Joining | Phase::Sealed)
     }
 
-    /// Whether its etcd has a quorum: it answered a linearizable read lately, be it open or gated.
+    /// Returns whether its etcd has quorum: it recently answered a linearizable read, whether open or closed to
+    /// clients.
     #[must_use]
     pub fn serves(&self) -> bool {
         self.progress.is_some_and(|progress| progress.serves)
     }
 
-    /// Whether clients are served there. An etcd that has just opened may still load, and a gated one stops to open.
+    /// Returns whether clients can use its etcd. One that has just opened may still be loading, and a gated one must
+    /// restart to open.
     #[must_use]
     pub fn serves_clients(&self) -> bool {
         self.etcd == EtcdWord::Open && self.serves()
     }
 
-    /// Whether the node has promised to found exactly this claim.
+    /// Returns whether the node has committed to the epoch of exactly this claim, as an initial or running member.
     #[must_use]
     pub fn founds(&self, claim: Nonce) -> bool {
         matches!(self.phase, Phase::Founding | Phase::Member) && self.place.is_some_and(|place| place.claim == claim)
@@ -337,7 +332,7 @@ mod tests {
     }
 
     proptest! {
-        /// S22: no bytes make the decoder panic or allocate what they only announce.
+        /// S22: no input makes the decoder panic, or allocate memory based on a length prefix alone.
         #[test]
         fn no_bytes_break_the_decoder(bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
             let _ = Word::decode(&bytes);

@@ -12,20 +12,21 @@ use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
 
-/// Proves that a recorded or listed disk will never speak again under its old identity, without any
-/// waiting: its own word, or its successor's.
+/// Returns proof that a member's node ID is permanently gone, without waiting for a failure timeout: the ID was
+/// retired, a new disk answers at its address, or its EC2 instance is terminated.
 #[must_use]
 pub fn prove_gone(world: &World, node: Option<NodeId>, peer_url: &str, before: Option<&Recorded>) -> Option<String> {
     succeed(world, node, peer_url, before).map(|(proof, _)| proof)
 }
 
-/// Since when a recorded disk is proved gone.
+/// Returns since when a stored member has been proved gone.
 #[must_use]
 pub(crate) fn gone_since(world: &World, member: &Recorded) -> Option<Moment> {
     succeed(world, member.node, &member.peer_url, Some(member)).map(|(_, since)| since)
 }
 
-/// The proof that another disk has taken a disk's place, and since when that is known to be so.
+/// Returns the proof that a member is gone, and since when it has held. `stored` is its entry in the stored member
+/// list.
 pub(super) fn succeed(
     world: &World,
     node: Option<NodeId>,
@@ -33,7 +34,7 @@ pub(super) fn succeed(
     before: Option<&Recorded>,
 ) -> Option<(String, Moment)> {
     let node = node?;
-    // etcd's own list may name the machine in another way than e2d does.
+    // etcd's member list may use a different URL for the machine than e2d does.
     let peer_url = before.map_or(listed, |before| &before.peer_url);
     let former_of_mine = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&node));
     if former_of_mine {
@@ -49,7 +50,7 @@ pub(super) fn succeed(
     Some((format!("EC2 instance {machine} of node {node} is terminated"), since))
 }
 
-/// Returns the proof that another disk has a disk's address, and since when.
+/// Returns the proof that another disk has taken over the member's address, and since when.
 fn replaced(world: &World, node: NodeId, peer_url: &str, before: Option<&Recorded>) -> Option<(String, Moment)> {
     // A VPC in another account or region can have the same private addresses.
     let launches = before.and_then(|before| before.launch.as_ref()).zip(world.me.launch.as_ref());
@@ -91,7 +92,8 @@ pub(crate) fn is_gone_without_address(world: &World, member: &Recorded) -> bool 
     is_retired || is_terminated || is_here || others.any(|(_, peer)| shares_machine(peer))
 }
 
-/// Whether the cloud says that a silent disk's machine is gone. One that was mounted may outlive it, and be on its way to another.
+/// Returns the instance ID and since when it is known to be terminated, if the member's node is also unreachable. A
+/// mounted volume can outlive its instance, so it first gets time to be attached to another.
 fn ended<'a>(world: &World, node: NodeId, before: Option<&'a Recorded>) -> Option<(&'a str, Moment)> {
     let before = before?;
     let machine = before.instance.as_deref()?;
@@ -101,7 +103,8 @@ fn ended<'a>(world: &World, node: NodeId, before: Option<&'a Recorded>) -> Optio
     (is_silent && is_lost).then_some((machine, since))
 }
 
-/// The machines that the cloud should be asked about, by its names for them: those of recorded members whose nodes are silent.
+/// Returns the instance IDs to look up in EC2: those of stored members whose nodes are unreachable, unless they are
+/// already known to be terminated.
 #[must_use]
 pub fn doubted_machines(world: &World) -> BTreeSet<String> {
     let members = world.lineage().into_iter().flat_map(|lineage| &lineage.members);
@@ -111,7 +114,8 @@ pub fn doubted_machines(world: &World) -> BTreeSet<String> {
     doubted.filter(|machine| !world.ended.contains_key(machine)).collect()
 }
 
-/// The nodes that answer from this address themselves, and do not only lack the mount of the disk that was there.
+/// Returns the peers that recently sent packets directly from this peer URL's address. Excludes a peer that may only be
+/// missing the mount of the member's volume.
 fn standing_at<'a>(
     world: &'a World,
     peer_url: &'a str,
@@ -126,17 +130,18 @@ fn standing_at<'a>(
     })
 }
 
-/// How long the disk of another machine may take to be attached and mounted.
+/// How long a volume may take to be attached and mounted on another machine.
 const ATTACHED: Duration = Duration::from_mins(5);
 
-/// Whether what stands where a mounted disk was may only lack its mount: always on the same machine, and for a while on
-/// another one, to which the disk may be moving.
+/// Returns whether the node at a member's address may only be missing the mount of that member's volume. On the same
+/// machine this is always possible. On another machine, to which the volume may be moving, it is assumed for a limited
+/// time.
 fn is_unmounted(world: &World, before: Option<&Recorded>, mounted: bool, machine: &str, since: Moment) -> bool {
     let Some(before) = before.filter(|before| before.mounted && !mounted) else { return false };
     before.machine.as_deref() == Some(machine) || world.now.since(since.max(world.listening_since)) < ATTACHED
 }
 
-/// Whether this machine is the one at this address, and does not only lack the mount of the disk that was there.
+/// Returns whether this node has the given peer URL, unless it may only be missing the mount of the member's volume.
 fn stands_here(world: &World, peer_url: &str, before: Option<&Recorded>) -> bool {
     let me = &world.me;
     me.peer_url == peer_url
@@ -144,15 +149,17 @@ fn stands_here(world: &World, peer_url: &str, before: Option<&Recorded>) -> bool
         && !is_unmounted(world, before, me.mounted, &me.machine, world.listening_since)
 }
 
-/// Whether an address means one machine. A loopback address is every machine's own: there the machine must be the same.
+/// Returns whether a node on `machine` with this peer URL occupies the stored member's address. Every machine has a
+/// loopback address, so for those the machine ID must match too.
 fn is_one_place(peer_url: &str, before: Option<&Recorded>, machine: &str) -> bool {
     let is_loopback = |host: &str| host == "localhost" || host.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback());
     let same = !machine.is_empty() && before.and_then(|before| before.machine.as_deref()) == Some(machine);
     same || !host(peer_url).is_some_and(is_loopback)
 }
 
-/// Whether a member has founded another lineage since, by its own word, and so never speaks in this one again. Without a
-/// store, where vows part, that happens. Another name for the same etcd cluster is none: its disk speaks here all the time.
+/// Returns the proof that a member reports belonging to another lineage, so that it will never take part in this one
+/// again. This happens without a backup store, when bootstrap votes diverge. A different lineage ID for the same etcd
+/// cluster does not count, because the member is still running in it.
 #[must_use]
 pub(crate) fn has_left(world: &World, lineage: &Lineage, member: &Recorded) -> Option<String> {
     let (node, told) = world.words().find(|(node, _)| Some(*node) == member.node)?;
@@ -162,7 +169,7 @@ pub(crate) fn has_left(world: &World, lineage: &Lineage, member: &Recorded) -> O
     elsewhere.then(|| format!("node {node} reports that it belongs to lineage {}", place.lineage))
 }
 
-/// Whether so many members have left a lineage that the rest can never commit.
+/// Returns whether a majority of the voters has left the lineage, so that the rest can never reach quorum.
 #[must_use]
 pub(crate) fn is_outvoted(world: &World, lineage: &Lineage) -> bool {
     let voters = || lineage.members.iter().filter(|member| !member.learner);
@@ -170,7 +177,7 @@ pub(crate) fn is_outvoted(world: &World, lineage: &Lineage) -> bool {
     quorum::reached(left, voters().count())
 }
 
-/// Whether nobody but this node can have anything of the epoch: each other member is gone, has left, or never ran in it.
+/// Returns whether only this node can have data of the epoch: each other member is gone, has left, or never ran in it.
 #[must_use]
 pub(crate) fn others_have_nothing(world: &World, lineage: &Lineage) -> bool {
     let has_nothing = |member: &&Recorded| {
@@ -181,12 +188,14 @@ pub(crate) fn others_have_nothing(world: &World, lineage: &Lineage) -> bool {
     others.peek().is_some() && others.all(|member| has_nothing(&member))
 }
 
-/// How long a recorded disk must have said that it is empty before a restore rests on it.
+/// How long a stored member must have reported an empty disk before a restore relies on that.
 const EMPTY_FOR: Duration = Duration::from_secs(10);
 
-/// Proves that a disk which was recorded before its first start, a newcomer's or a late founder's, has nothing of the epoch,
-/// by its own word. For a restore alone: nobody may be left who could still give it data. (One that the record knows to have run gives its
-/// identity up when it finds itself empty.)
+/// Returns the proof that a member has no data of the epoch, according to its own gossiped state. This applies to a
+/// joining or late initial member that was added to the stored member list before its first start.
+///
+/// The proof is valid only for a restore, when no member is left that could still send it data. A member that is listed
+/// as started instead retires its node ID when it finds its disk empty.
 #[must_use]
 pub(crate) fn prove_empty(world: &World, lineage: &Lineage, member: &Recorded) -> Option<String> {
     let node = member.node.filter(|_| !member.started)?;
@@ -203,8 +212,8 @@ pub(crate) fn prove_empty(world: &World, lineage: &Lineage, member: &Recorded) -
     (steady >= EMPTY_FOR).then(said)
 }
 
-/// Whether a disk says that it is empty and has vowed to found nothing of this lineage, or that it promised to found this
-/// claim and never did.
+/// Returns whether a node reports an empty disk and no bootstrap vote for this lineage, or that it is an initial member
+/// of this claim and never started etcd.
 fn is_idle(word: &Word, lineage: &Lineage) -> bool {
     let vowed = word.vow.as_ref().is_some_and(|vow| vow.founds().0 == lineage.lineage);
     let waits = word.phase == Phase::Founding && word.founds(lineage.claim.nonce) && word.past == Past::NeverRan;

@@ -41,7 +41,8 @@ fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a Word> {
     world.peers.get(&member.node()?).filter(|peer| peer.alive)?.word.as_ref()
 }
 
-/// Plans a defragmentation if quorum survives it. With `hands_over`, the leader first transfers leadership if it can.
+/// Plans a defragmentation if quorum survives it. With `transfer_leadership`, the leader first transfers leadership if
+/// it can.
 pub(crate) fn defragment(
     world: &World,
     members: &[Member],

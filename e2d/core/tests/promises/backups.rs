@@ -11,7 +11,7 @@ use e2d_core::reason::Reason;
 use e2d_core::word::StoreWord;
 use std::time::Duration;
 
-/// A member beside a leader whose node is away for so many seconds, while its etcd leads on.
+/// Returns a follower whose leader's e2d has been down for `seconds`, while that node's etcd is still the leader.
 fn beside_an_absent_leader(seconds: u64) -> World {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
@@ -23,7 +23,8 @@ fn beside_an_absent_leader(seconds: u64) -> World {
     world
 }
 
-/// T4, S21: while the leader's node is away, another takes the archives, and everybody says that nobody sees to the members.
+/// T4, S21: while the leader's e2d is down, another node takes the snapshots, and all nodes report that membership is
+/// unmanaged.
 #[test]
 fn an_unattended_leader_stops_no_backup() {
     let plan = plan::plan(&beside_an_absent_leader(61));
@@ -36,7 +37,7 @@ fn an_unattended_leader_stops_no_backup() {
     assert_eq!(plan::plan(&second).backup, None, "node 2 is lower, and serves");
 }
 
-/// T4, S17: a leader that is refused the store does not end all backups: after a minute another node takes them.
+/// T4, S17: if the leader cannot access the backup store, another node takes over the backups after a minute.
 #[test]
 fn a_leader_that_does_not_see_the_store_is_stood_in_for() {
     let archives = |seconds| {
@@ -52,7 +53,7 @@ fn a_leader_that_does_not_see_the_store_is_stood_in_for() {
     assert!(archives(61) && !archives(59));
 }
 
-/// S15: an archive that nobody has verified does not count as taken: its taker may have died before it could read it back.
+/// S15: an unverified snapshot does not count, because its node may have died before reading it back.
 #[test]
 fn an_archive_that_was_never_verified_is_due() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -66,8 +67,8 @@ fn an_archive_that_was_never_verified_is_due() {
     assert_eq!(due(&mut world, false), Some(Action::Archive));
 }
 
-/// S14, S15: the archives of another cluster in the same folder are none of ours: ours are taken all the same. And where no
-/// object says whose the folder is, nothing is written into it, and that is said.
+/// S14, S15: another cluster's snapshots in the same store do not postpone this cluster's. If no lineage object shows
+/// which cluster owns the store, nothing is written to it, and the mismatch is reported.
 #[test]
 fn archives_of_another_cluster_are_not_counted() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -89,7 +90,8 @@ fn archives_of_another_cluster_are_not_counted() {
     assert!(matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })), "our own are no obstacle");
 }
 
-/// S14, S15: what this process archived, and the store shows no more, is archived anew; but a look may be older than it says.
+/// S14, S15: a snapshot that this process took is retaken if it disappears from the store. A recent one gets a grace
+/// period, because the listing may be stale.
 #[test]
 fn an_archive_that_was_lost_is_taken_anew() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -108,7 +110,7 @@ fn an_archive_that_was_lost_is_taken_anew() {
     assert_eq!(due(&mut world, 62, vec![archive(&lineage, 20, node(2), true)]), Some(Action::Archive), "an older one");
 }
 
-/// S15: an archive is due at the start of each epoch, also where the process took one of the epoch before just now.
+/// S15: a snapshot is due at the start of each epoch, even if this process has just taken one in the previous epoch.
 #[test]
 fn an_epoch_begins_with_an_archive() {
     let first = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
@@ -124,7 +126,7 @@ fn an_epoch_begins_with_an_archive() {
     assert_eq!(plan::plan(&world).backup, Some(Action::Archive), "{}", plan::plan(&world).report);
 }
 
-/// S14: an older lineage object that came back with an old copy of the store is replaced by a quorum that lives.
+/// S14: if the store is rolled back to an older lineage object, a cluster with quorum rewrites it.
 #[test]
 fn a_store_that_went_back_is_written_again() {
     let lineage = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
@@ -137,12 +139,13 @@ fn a_store_that_went_back_is_written_again() {
     assert_eq!((replaces.as_ref(), written.epoch), (Some(&stored.1), lineage.epoch));
     assert!(written.is_newer_than(&lineage) && written.claim == lineage.claim);
     assert!(plan.backup.is_none() && plan.report.to_string().contains("(StoreStale)"), "{}", plan.report);
-    // Another node has just written, and this one has not looked since: nothing is written over.
+    // Another node has just written the object, and this node's poll may predate that, so it overwrites nothing.
     world.lineage_since = ago(9);
     assert_eq!(plan::plan(&world).members, None);
 }
 
-/// S14, S17: an empty node does not go on beside another cluster's store; one with data needs none to go on.
+/// S14, S17: an empty node refuses to run with another cluster's store. A node with data continues, because it does not
+/// need the store.
 #[test]
 fn a_store_of_another_cluster_ends_an_empty_node_alone() {
     let foreign = |world: &mut World| world.see_store(Err(Trouble::ForeignOwner("marked with another key".to_owned())));
@@ -156,8 +159,8 @@ fn a_store_of_another_cluster_ends_an_empty_node_alone() {
     assert!(matches!(goes_on.node, Some(Action::Remember(_))), "{}", goes_on.report);
 }
 
-/// S6, S14: where the disk is of one lineage and the store of another, nothing is started, set aside or written, and the node ends;
-/// a member that serves goes on.
+/// S6, S14: if the disk and the store belong to different lineages, the node exits without starting etcd, quarantining
+/// data or writing. A member that is already serving continues.
 #[test]
 fn data_beside_another_lineage_is_refused_untouched() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -175,7 +178,7 @@ fn data_beside_another_lineage_is_refused_untouched() {
     assert_eq!(beside(worlds::leader(&lineage)), (None, None, None), "it serves");
 }
 
-/// S14, S21: another cluster's object in the place of ours is left alone, and said.
+/// S14, S21: another cluster's lineage object in this cluster's store is reported and not overwritten.
 #[test]
 fn another_lineage_in_the_store_is_left_alone() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -189,7 +192,8 @@ fn another_lineage_in_the_store_is_left_alone() {
     assert!(plan.report.to_string().contains(&said), "{}", plan.report);
 }
 
-/// S15: verified archives come first; what else there is is said; and where none was verified the newest is restored.
+/// S15: a restore prefers verified snapshots, and reports a newer unverified one that it skips. If none is verified, it
+/// uses the newest.
 #[test]
 fn a_restore_says_what_was_not_verified() {
     let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -225,8 +229,8 @@ fn a_restore_says_what_was_not_verified() {
     assert!(!claim(vec![good]).evidence.iter().any(|line| line.contains("verified")));
 }
 
-/// S14, S16: what no rule keeps is deleted now and then, by the node that takes the archives; not under another claim, nor while a person holds everything.
-/// Where no archive can be taken it is deleted all the same: room may be what is missing.
+/// S14, S16: the node that takes the snapshots also prunes periodically, but not under another claim or during a hold.
+/// It prunes even when snapshots fail, because the store may be full.
 #[test]
 fn backups_are_deleted_by_whoever_takes_them() {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);

@@ -18,7 +18,7 @@ use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// The first claim of all that a world plans, if it plans one.
+/// Returns the lineage object if the node plans to create it with a first claim.
 fn birth(world: &World) -> Option<Box<Lineage>> {
     match plan::plan(world).node {
         Some(Action::WriteLineage { replaces: None, lineage }) if lineage.state == LineageState::Forming => {
@@ -35,8 +35,8 @@ fn claim(world: &World) -> Option<Box<Lineage>> {
     }
 }
 
-/// Whether a recorded disk will never speak again, is sealed under this version of the record, or stands at its place
-/// and says that it holds nothing.
+/// Returns whether a stored member is permanently gone, is sealed under this `seq` of the lineage object, or reports an
+/// empty disk from its own address.
 fn is_accounted_for(world: &World, member: &Recorded, seq: u64) -> bool {
     let Some(old) = member.node else { return false };
     let mine = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&old));
@@ -52,7 +52,7 @@ fn is_accounted_for(world: &World, member: &Recorded, seq: u64) -> bool {
     mine || here || terminated || world.words().any(told)
 }
 
-/// Who could be a founder: ourselves, and who is in sight and says that it is free.
+/// Returns the candidates for initial member: this node, and the reachable peers that report being available.
 fn free(world: &World) -> BTreeSet<NodeId> {
     world.words().filter(|(_, word)| word.is_free()).map(|(node, _)| node).chain(world.node()).collect()
 }
@@ -60,7 +60,7 @@ fn free(world: &World) -> BTreeSet<NodeId> {
 proptest! {
     #![proptest_config(cases(8_000))]
 
-    /// S2: each part of the proof, computed anew.
+    /// S2: checks each part of the proof independently of the planner.
     #[test]
     fn a_birth_has_proof_that_there_is_nothing_to_lose(scene in scenes_of(BEGINNINGS)) {
         let Scene(world) = &scene;
@@ -94,7 +94,7 @@ proptest! {
         prop_assert_eq!((claim.epoch, claim.claim.kind, claim.members.len()), (Epoch(1), kind, 0));
     }
 
-    /// S1: no claim is written blindly: each replaces exactly what this node itself read.
+    /// S1: every write of the lineage object is conditional on the version that this node read itself.
     #[test]
     fn a_claim_replaces_what_this_node_read(scene in scenes_of(BEGINNINGS)) {
         let Scene(world) = &scene;
@@ -106,17 +106,17 @@ proptest! {
         prop_assert_eq!(Some(stored.nonce), decided_by, "it decides by another copy than the one that it replaces");
     }
 
-    /// S1, S3, S7: an epoch ends only when each of its recorded members is accounted for.
+    /// S1, S3, S7: a new epoch is claimed only when every stored member of the old one is accounted for.
     #[test]
     fn an_epoch_ends_on_proof_about_every_member(scene in scenes_of(BEGINNINGS)) {
         let Scene(world) = &scene;
         let (Some(claim), Some(old)) = (claim(world), world.lineage()) else { return Ok(()) };
         if world.policy.follows == Some(old.lineage) && world.store_view().is_some_and(|view| view.lineage.is_none()) {
-            // What that takes is in `follows`.
+            // The `--lineage` tests cover this case.
             return Ok(());
         }
         prop_assert_eq!(claim.epoch, old.epoch.next());
-        // That was proved when it was paused.
+        // The members were accounted for when the epoch was paused.
         if old.state == LineageState::Paused {
             prop_assert!(matches!(old.ending.as_ref().map(|ending| ending.next), Some(Next::Restore(_))));
             return Ok(());
@@ -147,7 +147,7 @@ proptest! {
     }
 }
 
-/// Three empty nodes, and a store that holds nothing.
+/// Returns three empty nodes with an empty backup store.
 fn ready() -> World {
     let mut world = worlds::quiet(3, true);
     worlds::see_store(&mut world, None, vec![]);
@@ -157,7 +157,7 @@ fn ready() -> World {
     world
 }
 
-/// S2: whatever is missing or wrong, nothing is born.
+/// S2: any missing or failed precondition blocks the bootstrap.
 #[test]
 fn a_birth_waits_for_each_part_of_its_proof() {
     type Change = fn(&mut World);
@@ -200,7 +200,7 @@ fn a_birth_waits_for_each_part_of_its_proof() {
     }
 }
 
-/// S1: everybody who sees the same names the same founders, by turns from each zone.
+/// S1: nodes that see the same peers choose the same initial members, round-robin across zones.
 #[test]
 fn founders_are_chosen_alike_by_all() {
     let zones = ["c", "c", "a", "b", "b"];
@@ -223,7 +223,7 @@ fn founders_are_chosen_alike_by_all() {
     assert_eq!(chosen(2), None, "a spare does not claim");
 }
 
-/// Two nodes at one address are one machine, or a mistake: they are no two founders.
+/// Two nodes at one address are the same machine or a misconfiguration, so they count as one initial member.
 #[test]
 fn an_address_founds_once() {
     let mut world = ready();
@@ -232,7 +232,7 @@ fn an_address_founds_once() {
     assert!(plan::plan(&world).report.to_string().contains("(NotEnoughNodes): 2 of 3"));
 }
 
-/// S2: data that nobody knows the owner of is nobody's to set aside: who holds it founds nothing.
+/// S2: data of unknown origin must not be quarantined, so its node cannot be an initial member.
 #[test]
 fn who_holds_unknown_data_is_no_founder() {
     let (mut world, _) = all_gone();
@@ -242,7 +242,7 @@ fn who_holds_unknown_data_is_no_founder() {
     assert_eq!(founders, [node(41), node(42)], "after its patience it begins with a majority");
 }
 
-/// The first that is able claims at once, the next only if nothing happens.
+/// The first eligible node claims immediately. Each later one waits longer, in case the earlier ones do nothing.
 #[test]
 fn who_sees_an_empty_store_claims_by_turns() {
     let second = |steady: u64, first: StoreWord| {
@@ -258,7 +258,7 @@ fn who_sees_an_empty_store_claims_by_turns() {
     assert!(second(500, StoreWord::Unknown), "who does not see the store is passed over");
 }
 
-/// S1 without a store: a founder starts on seeing the vow of every disk in the set, and not before.
+/// S1 without a store: an initial member starts only after it has seen the vote of every node in the proposal.
 #[test]
 fn a_birth_by_vows_waits_for_every_vow() {
     let mut world = ready();
@@ -283,7 +283,7 @@ fn a_birth_by_vows_waits_for_every_vow() {
     assert_eq!((born.state, born.members.len()), (LineageState::Live, 3));
 }
 
-/// A world in which all three members of an epoch are proved gone, and one archive is left.
+/// Returns a world in which all three members of an epoch are proved gone, and the store has two snapshots.
 fn all_gone() -> (World, Lineage) {
     let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = ready();
@@ -299,24 +299,25 @@ fn all_gone() -> (World, Lineage) {
     (world, old)
 }
 
-/// S7, S15, S9: the newest verified archive, for all, raised once for each epoch since it was taken.
+/// S7, S15, S9: all initial members restore the newest verified snapshot. The revision is bumped once for each epoch
+/// since it was taken.
 #[test]
 fn a_restore_names_one_archive_for_all() {
     let (mut world, old) = all_gone();
     let source = claim(&world).unwrap().claim.source.unwrap();
     assert_eq!((source.archive, source.bump), (archive(&old, 30, node(2), true).id, 1_000_000_000));
-    // An epoch later, with no archive of its own, the bump counts both.
+    // If the next epoch has no snapshot of its own, the bump covers both epochs.
     let later = Lineage { epoch: Epoch(2), ..old.clone() };
     world.recall.lineage = Some(later.clone());
     let archives = world.store.as_ref().unwrap().value.archives.clone();
     worlds::see_store(&mut world, Some(&later), archives);
     assert_eq!(claim(&world).unwrap().claim.source.unwrap().bump, 2_000_000_000);
-    // What a node of an older epoch wrote late is passed over: the newer epoch has its own.
+    // A higher revision from an older epoch is ignored once the newer epoch has its own snapshot.
     let own = archive(&later, 21, node(1), true);
     world.store.as_mut().unwrap().value.archives.push(own);
     let names: ArchiveId = claim(&world).unwrap().claim.source.unwrap().archive;
     assert_eq!(names, own.id, "older by revision, newer by epoch");
-    // Nor is another cluster's archive anything of ours.
+    // Another cluster's snapshot is ignored too.
     let foreign = Lineage { lineage: LineageId(0xb0b), ..later.clone() };
     world.store.as_mut().unwrap().value.archives.push(archive(&foreign, 99, node(1), true));
     assert_eq!(claim(&world).unwrap().claim.source.unwrap().archive, own.id);
@@ -324,8 +325,9 @@ fn a_restore_names_one_archive_for_all() {
     assert!(plan::plan(&world).report.to_string().contains("(NoSnapshot)"));
 }
 
-/// S2 S3 S15: what cannot be opened here may be the newest of all, and a person or another node has the key: nothing older
-/// is restored in its place. What is older than the choice, or another cluster's, holds nothing up.
+/// S2, S3, S15: a snapshot that this node cannot open may be the newest, and an operator or another node may have its
+/// key, so no older one is restored instead. It does not block the restore if it is older than the chosen one, or
+/// another cluster's.
 #[test]
 fn nothing_older_takes_the_place_of_what_cannot_be_opened() {
     let (mut world, old) = all_gone();
@@ -352,8 +354,8 @@ fn nothing_older_takes_the_place_of_what_cannot_be_opened() {
     assert!(plan::plan(&world).report.to_string().contains("(SnapshotUnreadable)"));
 }
 
-/// S16: an epoch that ended before it had an archive of its own goes back to what it was restored from, or to something older,
-/// and not to what a node of the epoch before wrote or verified since.
+/// S16: an epoch that ends without a snapshot of its own falls back to its restore source or an older snapshot. It
+/// never uses one that a node of the previous epoch wrote or verified later.
 #[test]
 fn a_restore_does_not_reach_past_its_base() {
     let (mut world, first) = all_gone();
@@ -374,7 +376,7 @@ fn a_restore_does_not_reach_past_its_base() {
     assert_eq!(restores(vec![late, older]), Some(older.id));
     assert_eq!(restores(vec![late]), None);
 
-    // Two epochs later what bounded the one between still does.
+    // The limit still applies two epochs later.
     let taken = archive(&second, 50, node(2), true);
     let source = Source { archive: taken.id, epoch: second.epoch, revision: taken.revision, bump: 1 };
     let claim_of_third = Claim { kind: ClaimKind::Restore, source: Some(source), ..second.claim.clone() };
@@ -390,7 +392,7 @@ fn a_restore_does_not_reach_past_its_base() {
     assert_eq!(restores(vec![late, older]), Some(older.id));
 }
 
-/// S3: silence is no proof, and a disk with the epoch's data in sight forbids a restore.
+/// S3: an unreachable member is not proved gone, and a reachable node with the epoch's data blocks a restore.
 #[test]
 fn a_restore_waits_for_whoever_may_have_the_data() {
     let (mut silent, _) = all_gone();
@@ -416,8 +418,8 @@ fn a_restore_waits_for_whoever_may_have_the_data() {
     assert!(claim(&nobody).is_none(), "an empty record proves nothing");
 }
 
-/// S3: a disk that was recorded before its first start, stands at its place, and has said for a while that it is empty
-/// holds nothing of the epoch. Any other may hold something.
+/// S3: a member has no data of the epoch if it was stored before its first start, is at its own address, and has
+/// reported an empty disk for a while. Any other member may have data.
 #[test]
 fn a_newcomer_that_never_started_does_not_hold_a_restore_up() {
     let (_, mut old) = all_gone();
@@ -455,7 +457,7 @@ fn a_newcomer_that_never_started_does_not_hold_a_restore_up() {
     assert_eq!(restores(&old, node(51), 9, another), None, "it has only just begun to listen");
 }
 
-/// A restore of epoch 2 that has got nowhere for a minute.
+/// Returns a restore of epoch 2 that has made no progress for a minute.
 fn stuck() -> (World, Lineage) {
     let stuck = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
     let mut world = ready();
@@ -468,8 +470,8 @@ fn stuck() -> (World, Lineage) {
     (world, stuck)
 }
 
-/// S13: a restore takes as long as there is data. A founder that is at it, and one that has only just finished, have got
-/// on; one that shows nothing for minutes has not.
+/// S13: a restore has no fixed timeout, because its duration depends on the data. An initial member that is restoring
+/// or has just finished counts as progress; one that shows no change for minutes does not.
 #[test]
 fn a_long_restore_is_waited_for() {
     let replaced = |change: &dyn Fn(&mut World)| {
@@ -504,7 +506,7 @@ fn a_long_restore_is_waited_for() {
     assert!(!minutes(4) && minutes(6), "it hangs");
 }
 
-/// S20: a claim that gets nowhere is not replaced over the head of somebody who has not spoken.
+/// S20: a stalled claim is not replaced while a reachable peer has not reported its state.
 #[test]
 fn a_stuck_claim_is_replaced_when_everybody_was_heard() {
     let (world, stuck) = stuck();
@@ -518,7 +520,7 @@ fn a_stuck_claim_is_replaced_when_everybody_was_heard() {
     assert!(claim(&young).is_none(), "its founders may still make it");
 }
 
-/// S13: a node whose store is not the others' ends alone: those who see the same go on.
+/// S13: only the node whose store differs from the others' exits. Nodes that share a store continue.
 #[test]
 fn a_store_of_its_own_is_its_own_trouble() {
     let (mut world, old) = all_gone();
@@ -534,8 +536,8 @@ fn a_store_of_its_own_is_its_own_trouble() {
     assert!(matches!(plan::plan(&world).node, Some(Action::Refuse { .. })), "nobody does");
 }
 
-/// S13 S14: who removes the object of a cluster that lives, or all that is in its store, ends no node by it: the leader
-/// writes it again. A node whose own store never shows it is refused all the same.
+/// S13, S14: deleting a running cluster's lineage object, or its whole store, makes no node exit, because the leader
+/// rewrites the object. A node whose store keeps lacking it still exits.
 #[test]
 fn an_object_that_was_removed_ends_nobody() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -569,7 +571,7 @@ fn an_object_that_was_removed_ends_nobody() {
     assert!(refuses(&world), "it is a store of its own: {}", plan::plan(&world).report);
 }
 
-/// S13: a founder that runs gated and is cut off from the others' etcd holds a restore up for five seconds, and not for ever.
+/// S13: a gated initial member that cannot reach the other members' etcd delays a restore by five seconds at most.
 #[test]
 fn a_founder_that_lags_is_not_waited_for() {
     let forming = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
@@ -591,7 +593,7 @@ fn a_founder_that_lags_is_not_waited_for() {
     assert!(!live(&world), "one of three is no majority");
 }
 
-/// S13: who cannot restore is no founder of the next try, as long as there are enough others.
+/// S13: a node that failed to restore is left out of the next claim, as long as enough others remain.
 #[test]
 fn who_cannot_found_is_left_out_of_the_next_claim() {
     let (mut world, stuck) = stuck();
@@ -606,7 +608,7 @@ fn who_cannot_found_is_left_out_of_the_next_claim() {
     assert_eq!(chosen(&world), [node(1), node(2), node(3)], "they failed another claim");
 }
 
-/// A seal counts for exactly the version that it was made under.
+/// A seal counts only for the version of the lineage object under which it was made.
 #[test]
 fn a_seal_counts_under_its_own_seq_alone() {
     let sealed = |seal: u64| {

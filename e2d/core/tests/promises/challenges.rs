@@ -23,7 +23,8 @@ fn live() -> Lineage {
     lineage(3, 1, LineageState::Live, ClaimKind::Birth)
 }
 
-/// An empty node on a new machine, with the record in the store. New machines have all three members' addresses.
+/// An empty node on a new machine, and the liveness record in the store. New machines have all three members'
+/// addresses.
 struct Challenger {
     world: World,
     record: LivenessRecord,
@@ -41,7 +42,7 @@ impl Challenger {
         Self { world, record: LivenessRecord::default() }
     }
 
-    /// Polls the record and the store once a second, for so many seconds.
+    /// Polls the liveness record and the store once a second, for `seconds`.
     fn run(&mut self, seconds: u64) {
         for _ in 0..seconds {
             let world = &mut self.world;
@@ -55,7 +56,7 @@ impl Challenger {
         }
     }
 
-    /// Lets member 2 poll the record.
+    /// Lets member 2 poll the liveness record and answer the challenge.
     fn answer(&mut self) {
         self.record = liveness::duty(&member(2)).unwrap().update(&self.record).unwrap();
     }

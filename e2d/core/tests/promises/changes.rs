@@ -15,7 +15,7 @@ fn leading_to(reaches: i64, archive: ArchiveSeen) -> ArchiveSeen {
     ArchiveSeen { reaches: Revision(reaches), ..archive }
 }
 
-/// A leader whose store shows these archives.
+/// Returns a leader whose store lists these snapshots.
 fn leader(shown: impl FnOnce(&Lineage) -> Vec<ArchiveSeen>) -> (World, Lineage) {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&live);
@@ -30,7 +30,7 @@ fn the_leader_records_from_where_the_record_ends() {
     let (mut world, live) = leader(shown);
     let recording = plan::plan(&world).recording.unwrap();
     assert_eq!((recording.from, Some(recording.place)), (Revision(75), world.state.place));
-    // A store that does not answer stops nothing; one that belongs to another claim does.
+    // An unreachable store does not stop the deltas, but a store that holds another claim does.
     world.see_store(Err(Trouble::Unreachable("no answer".into())));
     assert_eq!(plan::plan(&world).recording, Some(recording));
     let mut other = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
@@ -57,7 +57,8 @@ fn saving_peer_progress_does_not_interrupt_deltas() {
     assert_eq!(plan.recording, Some(recording));
 }
 
-/// T4: when the record cannot go on, what follows would be lost for as long as there is no other archive: it is taken at once, and once.
+/// T4: after a gap in the deltas, later writes cannot be restored without a new snapshot, so exactly one is taken
+/// immediately.
 #[test]
 fn a_record_that_breaks_off_makes_an_archive_due() {
     let (mut world, live) = leader(|live| vec![leading_to(75, archive(live, 60, node(1), true))]);
@@ -71,12 +72,13 @@ fn a_record_that_breaks_off_makes_an_archive_due() {
     see_store(&mut world, Some(&live), vec![archive(&live, revision.0, node(1), true)]);
     world.archived = None;
     assert_eq!(plan::plan(&world).backup, None);
-    // Where nothing was written since, another one would hold no more.
+    // Without new writes, another snapshot would add nothing.
     world.record_begins = Some(revision);
     assert_eq!(plan::plan(&world).backup, None);
 }
 
-/// An empty disk that has taken member 3's place while the others' places are taken as well: all of the epoch's members are gone.
+/// Returns an empty node at member 3's address. New nodes have the other addresses too, so all members of the epoch are
+/// gone.
 fn survivor_of_none(live: &Lineage, shown: Vec<ArchiveSeen>) -> World {
     let mut world = worlds::quiet(3, true);
     world.identity.as_mut().unwrap().node = node(43);
@@ -99,7 +101,7 @@ fn restores(world: &World) -> Option<(Epoch, i64)> {
     }
 }
 
-/// S3: what leads furthest is restored, up to its end.
+/// S3: the restore uses the snapshot whose deltas reach the highest revision, and replays all of them.
 #[test]
 fn the_newest_data_is_restored_and_not_the_newest_archive() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -110,7 +112,7 @@ fn the_newest_data_is_restored_and_not_the_newest_archive() {
     ];
     let mut world = survivor_of_none(&live, shown);
     assert_eq!(restores(&world), Some((Epoch(1), 75)));
-    // One that cannot be opened holds no more than that, or it does.
+    // An unreadable snapshot blocks the restore only if it has a higher revision.
     for (revision, expected) in [(75, Some((Epoch(1), 75))), (76, None)] {
         let why = "no key".to_owned();
         let closed = ClosedArchive { lineage: None, epoch: Epoch(1), revision: Revision(revision), why };
@@ -119,7 +121,7 @@ fn the_newest_data_is_restored_and_not_the_newest_archive() {
     }
 }
 
-/// S16: of an ended epoch, only what the next one was restored from is its past, whatever was recorded there later.
+/// S16: an ended epoch's backups count only up to the revision that the next epoch was restored from.
 #[test]
 fn what_was_recorded_after_the_end_is_no_past() {
     let first = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -129,13 +131,14 @@ fn what_was_recorded_after_the_end_is_no_past() {
     live.claim.source = Some(Source { archive: base.id, epoch: Epoch(1), revision: Revision(75), bump: 1_000_000_000 });
     live.history = vec![Past { epoch: Epoch(1), kind: ClaimKind::Birth, cluster_id: first.cluster_id(), source: None }];
     let later = leading_to(90, archive(&first, 80, node(1), true));
-    // The store says how far changes lead of the newest archives alone.
+    // The store reports how far the deltas reach only for the newest snapshots.
     for shown in [leading_to(90, base), base] {
         assert_eq!(restores(&survivor_of_none(&live, vec![shown, later])), Some((Epoch(1), 75)));
     }
 }
 
-/// T4, S15: what an epoch served for weeks is not given up because nobody had room to read its archives back.
+/// T4, S15: weeks of an epoch's writes are not discarded just because no node had the disk space to verify its
+/// snapshots.
 #[test]
 fn an_epoch_that_was_never_verified_is_read_back_first() {
     let first = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -150,7 +153,7 @@ fn an_epoch_that_was_never_verified_is_read_back_first() {
     assert_eq!(restores(&survivor_of_none(&live, vec![base, verified])), Some((Epoch(2), 1_005_000_000)));
 }
 
-/// S9: who goes back far begins above what clients have seen all the same.
+/// S9: restoring a much older snapshot still bumps the revision above any that clients have seen.
 #[test]
 fn who_goes_back_begins_above_what_was_seen() {
     let (world, live) =
@@ -161,7 +164,7 @@ fn who_goes_back_begins_above_what_was_seen() {
     assert!(source.revision.0.saturating_add_unsigned(source.bump) > 1_500_000_000, "{source:?}");
 }
 
-/// S17: a store that fails one look in a hundred seconds keeps no cluster from coming back.
+/// S17: one failed store poll every 100 seconds does not prevent a resume.
 #[test]
 fn a_look_that_fails_now_and_then_stops_no_resume() {
     let mut live = lineage(3, 1, LineageState::Paused, ClaimKind::Birth);
@@ -169,7 +172,7 @@ fn a_look_that_fails_now_and_then_stops_no_resume() {
     live.ending = Some(Ending { next: Next::GoOn, lost: vec![], by: "me".into(), automatic: false });
     live.pinned = Some(Pinned { archive: kept.id, epoch: Epoch(1), revision: Revision(60) });
     let mut world = survivor_of_none(&live, vec![kept]);
-    // The first machine stays away.
+    // The first machine stays down.
     world.forget_peer(node(41));
     let resumes = (0..3_600_u64).any(|tick| {
         world.now = world.now + Duration::from_millis(500);

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use std::fmt;
 use std::time::Duration;
 
-/// A list of numbers that is read from front to back.
+/// Pre-generated random numbers, consumed in order.
 pub(crate) struct Choices<'a> {
     numbers: std::slice::Iter<'a, u16>,
 }
@@ -17,12 +17,12 @@ impl<'a> Choices<'a> {
         Self { numbers: numbers.iter() }
     }
 
-    /// A number below `bound`.
+    /// Returns a number below `bound`.
     pub(crate) fn pick(&mut self, bound: usize) -> usize {
         usize::from(self.numbers.next().copied().unwrap_or(0)) % bound.max(1)
     }
 
-    /// True in about so many of a hundred cases.
+    /// Returns true in about `percent` of 100 cases.
     pub(crate) fn chance(&mut self, percent: usize) -> bool {
         self.pick(100) >= 100 - percent
     }
@@ -31,14 +31,14 @@ impl<'a> Choices<'a> {
         of[self.pick(of.len())].clone()
     }
 
-    /// How long ago something was: mostly just now, at times long ago.
+    /// Returns the age of an observation: usually recent, sometimes old.
     pub(crate) fn age(&mut self) -> Duration {
         let seconds = self.one_of(&[0, 0, 0, 1, 1, 2, 4, 8, 15, 31, 50, 90, 301, 3_601]);
         Duration::from_secs(seconds)
     }
 }
 
-/// A world, printed with its plan, so that a failure can be read.
+/// A world whose `Debug` output includes its plan, to make failures readable.
 #[derive(Clone)]
 pub(crate) struct Scene(pub(crate) World);
 
@@ -48,18 +48,18 @@ impl fmt::Debug for Scene {
     }
 }
 
-/// Worlds that happen, and worlds that contradict themselves.
+/// Generates both realistic and self-contradictory worlds.
 pub(crate) fn scenes() -> impl Strategy<Value = Scene> {
     scenes_of(ALL)
 }
 
-/// Mostly those that grow from these situations, about which a rule has something to say, and some of all others.
+/// Generates 80% of the worlds from `situations`, which the property is about, and the rest from all situations.
 pub(crate) fn scenes_of(situations: &'static [Situation]) -> impl Strategy<Value = Scene> {
     let numbers = proptest::collection::vec(any::<u16>(), 0..200);
     (0..5, numbers).prop_map(move |(n, numbers)| Scene(grow(if n < 4 { situations } else { ALL }, &numbers)))
 }
 
-/// How many worlds a test looks at; `PROPTEST_CASES` may ask for more.
+/// Configures a test to check `count` worlds, or more if `PROPTEST_CASES` is higher.
 pub(crate) fn cases(count: u32) -> ProptestConfig {
     let asked = ProptestConfig::default();
     ProptestConfig { cases: asked.cases.max(count), max_shrink_iters: 4_000, ..asked }

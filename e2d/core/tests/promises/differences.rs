@@ -9,7 +9,7 @@ use e2d_core::observe::{Accord, World};
 use e2d_core::plan;
 use std::time::Duration;
 
-/// A leader of three that has compared the members.
+/// Returns the leader of three members, with this result of comparing their keyspace hashes.
 fn compared(accord: Accord) -> World {
     let mut world = leader(&lineage(3, 1, LineageState::Live, ClaimKind::Birth));
     world.etcd.accord = accord;
@@ -21,8 +21,8 @@ fn member(n: usize) -> MemberId {
     lineage.founder_member(&founder(n))
 }
 
-/// Whoever differs from a majority is removed, to be filled again, if the rest can commit without it; the leader itself makes
-/// room for a judge.
+/// A member that diverges from the majority is removed for a resync, if quorum survives without it. A diverged leader
+/// stops, so that a new leader decides.
 #[test]
 fn who_differs_from_a_majority_is_filled_again() {
     let stray = |n: usize| Accord { strays: [member(n)].into(), ..Accord::default() };
@@ -45,7 +45,8 @@ fn who_differs_from_a_majority_is_filled_again() {
     assert_eq!(plan::plan(&follower).node, None, "only a leader judges");
 }
 
-/// Where no majority agrees a person must decide, and no backup is taken; etcd's alarm is taken back when all agree again.
+/// If no majority agrees, an operator must decide, and no backup is taken. etcd's CORRUPT alarm is disarmed once all
+/// members agree again.
 #[test]
 fn what_nobody_vouches_for_is_not_backed_up() {
     let backs_up = |accord: Accord| {

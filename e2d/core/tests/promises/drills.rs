@@ -15,7 +15,7 @@ fn live(size: usize) -> Lineage {
     lineage(size, 2, LineageState::Live, ClaimKind::Restore)
 }
 
-/// A member whose store shows a verified archive that leads on, and the last drill.
+/// Gives the world a store with a verified snapshot that has deltas, and with `last` as the last restore drill.
 fn beside(mut world: World, of: &Lineage, last: Option<DrillSeen>) -> World {
     let newest = ArchiveSeen { reaches: Revision(80), ..archive(of, 70, node(2), true) };
     see_store(&mut world, Some(of), vec![archive(of, 60, node(2), true), newest]);
@@ -33,7 +33,8 @@ fn drills(world: &World) -> bool {
     plan::plan(world).drill.is_some()
 }
 
-/// S15: one follower does it, and a lone member for itself; it holds up neither archives nor members.
+/// S15: one follower runs the restore drill, or the only member of a single-node cluster. It delays neither snapshots
+/// nor membership changes.
 #[test]
 fn one_follower_restores_for_practice() {
     let of = live(3);
@@ -54,7 +55,7 @@ fn one_follower_restores_for_practice() {
     assert!(drills(&alone), "{}", plan::plan(&alone).report);
 }
 
-/// S15: once in each epoch, and again when the last was too long ago; sooner where that found fault.
+/// S15: a drill is due once in each epoch and then at the configured interval, or sooner if the last one failed.
 #[test]
 fn a_drill_is_due_when_the_last_is_old() {
     let of = live(3);
@@ -78,7 +79,7 @@ fn a_drill_is_due_when_the_last_is_old() {
     assert!(!drills(&none), "nothing is verified");
 }
 
-/// S21: while a member is away, or the disk has no room for it, nothing is restored for practice, and that is said.
+/// S21: a drill is postponed, with a reported reason, while a member is down or disk space is insufficient.
 #[test]
 fn a_drill_waits_for_members_and_for_room() {
     let of = live(3);

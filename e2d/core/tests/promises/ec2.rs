@@ -23,7 +23,7 @@ fn launch(account: &str, region: &str, time: i64) -> LaunchInfo {
     LaunchInfo { account: account.to_owned(), region: region.to_owned(), time }
 }
 
-/// A node on `i-own`, whose member 3 on `i-3` is unreachable.
+/// Returns a node on instance `i-own`, for which member 3 on `i-3` is unreachable.
 fn asker(own: LaunchInfo) -> World {
     let mut live = live();
     (live.members[2].instance, live.members[2].launch) = (Some("i-3".to_owned()), Some(launch("a", "r", 0)));

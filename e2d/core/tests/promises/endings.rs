@@ -1,4 +1,4 @@
-//! S3, S13: only obsolete state gives way to a new epoch.
+//! S3, S13: a node retires its state for a new epoch only if that state is obsolete.
 
 use crate::worlds::{self, ago, archive, disk, known, lineage, meet, member_word, node, place, see_store, url, word};
 use e2d_core::action::Action;
@@ -12,22 +12,22 @@ use std::time::Duration;
 
 const HOUR: Duration = Duration::from_hours(1);
 
-/// Whether it gives its identity up now.
+/// Returns whether the node plans to retire its ID.
 fn gives_up(world: &World) -> bool {
     matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned)
 }
 
-/// Whether it claims the next epoch now.
+/// Returns whether the node plans to claim the next epoch.
 fn claims(world: &World) -> bool {
     matches!(plan::plan(world).node, Some(Action::WriteLineage { lineage, .. }) if lineage.state == LineageState::Forming)
 }
 
-/// The word of an empty disk on machine `n`, which has taken node `n`'s place, and knows the lineage.
+/// Returns the gossiped state of an empty node that has replaced node `n` on its machine, and knows the lineage.
 fn successor(lineage: &Lineage, n: usize) -> Word {
     Word { known: Some(known(lineage)), store: StoreWord::Lineage(lineage.lineage), ..word(n, node(n + 40)) }
 }
 
-/// A newcomer, node 53 on machine 3, that was recorded and has noted that it joins.
+/// Returns node 53 on machine 3, which is in the stored member list and has persisted that it is joining.
 fn newcomer(data: DataDir) -> (World, Lineage) {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let seat = Place { member: MemberId(0x77), archive: None, ..place(&live, 1) };
@@ -51,8 +51,8 @@ fn newcomer(data: DataDir) -> (World, Lineage) {
     (world, live)
 }
 
-/// A newcomer whose etcd never got as far as to hear of the cluster has said nothing in its name: when the others are gone
-/// it must not keep them from being restored.
+/// A joining member whose etcd never reached the cluster has sent no raft message. Once the other members are gone, it
+/// must not block their restore.
 #[test]
 fn a_newcomer_that_joined_nobody_is_free_again() {
     for data in [DataDir::Empty, DataDir::Unlogged("a database of 24576 bytes and no log".to_owned())] {
@@ -70,7 +70,7 @@ fn a_newcomer_that_joined_nobody_is_free_again() {
     assert!(!gives_up(&world), "it may have been a member");
 }
 
-/// Five founders, of which three ran and are gone; this one, and node 2, came too late for them.
+/// Returns one of five initial members. Three ran and are gone; this node and node 2 arrived too late to run with them.
 fn late_founders(told: impl FnOnce(&mut Word)) -> (World, Lineage) {
     let mut live = lineage(5, 2, LineageState::Live, ClaimKind::Restore);
     (live.members[0].started, live.members[1].started) = (false, false);
@@ -85,14 +85,14 @@ fn late_founders(told: impl FnOnce(&mut Word)) -> (World, Lineage) {
     (world, live)
 }
 
-/// Late founders of which none ran do not wait for one another: they have nothing that the archive has not.
+/// Late initial members that never ran do not wait for each other, because they have no data that the snapshot lacks.
 #[test]
 fn late_founders_do_not_wait_for_one_another() {
     let (world, live) = late_founders(|_| {});
     assert!(gives_up(&world), "{}", plan::plan(&world).report);
     assert!(!gives_up(&late_founders(|late| late.past = Past::Ran).0), "it may have something");
     assert!(!gives_up(&late_founders(|late| late.peer_url = url(9)).0), "it stands elsewhere, as a copy does");
-    // Nor does a restore wait for them.
+    // A restore does not wait for them either.
     let restores = |past: Past| {
         let mut world = worlds::quiet(5, true);
         world.identity.as_mut().unwrap().node = node(43);
@@ -112,7 +112,8 @@ fn late_founders_do_not_wait_for_one_another() {
     assert!(restores(Past::NeverRan) && !restores(Past::Ran));
 }
 
-/// A founder whose machine got another address before it served gives way to those who serve, and waits while nobody does.
+/// An initial member whose address changed before it served retires its ID once other members serve, and waits until
+/// then.
 #[test]
 fn a_founder_that_moved_gives_way() {
     for (kind, ran) in [(ClaimKind::Birth, false), (ClaimKind::Restore, true)] {
@@ -124,7 +125,7 @@ fn a_founder_that_moved_gives_way() {
             meet(&mut world, n, member_word(&live, n), HOUR);
         }
         assert!(gives_up(&world), "{kind:?}: {}", plan::plan(&world).report);
-        // One that had not even promised, and was removed since, is a newcomer like any other.
+        // A node that never committed to the claim, and has since been removed, joins like any other.
         world.state = State::default();
         world.data = Some(DataDir::Empty);
         world.recall.lineage.as_mut().unwrap().members[0].started = false;
@@ -134,8 +135,9 @@ fn a_founder_that_moved_gives_way() {
     }
 }
 
-/// A machine that stands, without a mount, where a mounted disk was may be the one that this disk is moving to: it is no
-/// proof that the disk is lost until a disk would long have come. On the machine that it was on it never is.
+/// A new machine at a member's address that lacks the member's mount may be about to get that volume. It proves the
+/// disk lost only after the time that an attachment could take. On the member's own machine, a missing mount never
+/// does.
 #[test]
 fn a_disk_may_be_on_its_way_to_another_machine() {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -160,8 +162,8 @@ fn a_disk_may_be_on_its_way_to_another_machine() {
     assert!(!restores(6, true, false));
 }
 
-/// S4: after a restore one founder after the other starts again for clients, however long each takes to load: the next one's
-/// stop would leave no quorum. One that answers and does not serve is not waited for as long.
+/// S4: after a restore, the initial members restart one at a time to open to clients. Each waits while another is
+/// loading, because stopping would break quorum. The timeout is shorter for a member that answers but does not serve.
 #[test]
 fn a_founder_that_loads_is_waited_for() {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
@@ -180,7 +182,7 @@ fn a_founder_that_loads_is_waited_for() {
     assert!(stops(EtcdWord::Open, false, 400), "it hangs");
 }
 
-/// While somebody says that it knows a newer version, whose copy is still on its way, nothing is restored by the older.
+/// While a peer reports a newer lineage object whose copy has not arrived yet, no restore is based on the older one.
 #[test]
 fn a_restore_waits_for_news_of_a_newer_version() {
     let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -198,7 +200,8 @@ fn a_restore_waits_for_news_of_a_newer_version() {
     assert!(!claims(&world) && report.contains(&format!("expected {})", newer.seq)), "{report}");
 }
 
-/// S1, S13 without a store: nobody writes an object down, so the leader keeps the record in its own copy, and all learn that.
+/// S1, S13: without a store, the leader updates the member list in its own copy of the lineage object, and gossip
+/// spreads it.
 #[test]
 fn without_a_store_the_record_is_in_the_copies() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -235,7 +238,8 @@ fn without_a_store_the_record_is_in_the_copies() {
     }
 }
 
-/// Without a store a cluster most of whose founders have founded another can never commit: who is left of it joins them.
+/// Without a store, a cluster can never reach quorum once most of its initial members have bootstrapped another. The
+/// remaining nodes join that one.
 #[test]
 fn who_is_left_by_a_stillborn_cluster_joins_the_other() {
     let dead = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -251,7 +255,7 @@ fn who_is_left_by_a_stillborn_cluster_joins_the_other() {
             world.hear_copy(node(n), lives.clone());
         }
     };
-    // It ran, alone; its etcd runs, or not.
+    // The node has run as the only member of the dead cluster. Its etcd may or may not be running.
     for process in [Process::Absent, Process::Running { gate: Gate::Open, since: ago(4_000) }] {
         let mut ran = worlds::settled(&dead, Phase::Member);
         (ran.policy.has_store, ran.store, ran.data) = (false, None, Some(disk(&place(&dead, 1))));
@@ -264,7 +268,7 @@ fn who_is_left_by_a_stillborn_cluster_joins_the_other() {
         see_store(&mut ran, Some(&dead), vec![]);
         assert!(!gives_up(&ran), "with a store only the object says what is over: {}", plan::plan(&ran).report);
     }
-    // It gave up, or never belonged to it, and remembers it.
+    // The node has left the dead cluster or never belonged to it, but still has its lineage object.
     let mut world = worlds::quiet(3, false);
     world.identity.as_mut().unwrap().node = node(41);
     world.recall.lineage = Some(dead);
@@ -273,8 +277,8 @@ fn who_is_left_by_a_stillborn_cluster_joins_the_other() {
     assert_eq!(recall.lineage.unwrap().lineage, lives.lineage);
 }
 
-/// Another name for the same etcd cluster is no other cluster: two nodes that took over etcd's own data named it differently, as
-/// one with a store and one without do. Nobody left.
+/// Two nodes that adopt the same etcd cluster can give it different lineage IDs, for example if only one has a store.
+/// That does not mean that a member has left.
 #[test]
 fn another_name_for_the_same_cluster_leaves_nobody() {
     let mut named = lineage(3, 1, LineageState::Live, ClaimKind::Adopt);

@@ -11,7 +11,7 @@ use e2d_core::safety;
 use e2d_core::version::{Release, Server};
 use std::time::Duration;
 
-/// Changes one thing.
+/// Changes one observation at random.
 pub(crate) fn disturb(choices: &mut Choices<'_>, world: &mut World) {
     match choices.pick(10) {
         0 | 1 => instances(choices, world),

@@ -17,7 +17,8 @@ use e2d_core::word::{EtcdWord, Word};
 use proptest::prelude::*;
 use std::time::Duration;
 
-/// How long etcd has not heard a member, counted from when it was first listened to at the earliest.
+/// Returns how long etcd has received nothing from a member, counting only the time that this node has been monitoring
+/// it.
 fn unheard(world: &World, member: MemberId) -> Duration {
     let Process::Running { since, .. } = world.etcd.process else { return Duration::ZERO };
     let Some(listening) = world.etcd.listening_since else { return Duration::ZERO };
@@ -25,7 +26,7 @@ fn unheard(world: &World, member: MemberId) -> Duration {
     world.now.since(last.max(since).max(listening))
 }
 
-/// The disk behind a member: its name says, or the record, as long as it has not run.
+/// Returns a member's node ID: from its name, or from the stored member list if it has not started yet.
 fn disk_of(world: &World, member: &Member) -> Option<NodeId> {
     let record = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
     member.node().or_else(|| record.iter().find(|recorded| recorded.member == member.id)?.node)
@@ -46,7 +47,7 @@ fn listed(world: &World) -> &[Member] {
     world.members().unwrap_or_default()
 }
 
-/// The voters after the change that an act makes.
+/// Returns the voters after `action` is applied.
 fn voters_after<'a>(world: &'a World, action: &Action) -> Vec<&'a Member> {
     let voters = |keep: &dyn Fn(&Member) -> bool| listed(world).iter().filter(|member| keep(member)).collect();
     match action {
@@ -60,7 +61,8 @@ fn changes(action: &Action) -> bool {
     matches!(action.kind(), Kind::AddLearner | Kind::Promote | Kind::Remove)
 }
 
-/// Whether a disk was proved gone by a word or by a successor: not by silence.
+/// Returns whether a member is proved gone by a retired ID, a replacement or a terminated instance, rather than by a
+/// timeout.
 fn gone(world: &World, member: &Member) -> bool {
     let Some(old) = disk_of(world, member) else { return false };
     let mine = world.identity.as_ref().is_some_and(|identity| identity.former.contains(&old));
@@ -95,7 +97,7 @@ fn silent_in_gossip(world: &World, member: &Member) -> bool {
 proptest! {
     #![proptest_config(cases(6_000))]
 
-    /// S4: whoever is removed or promoted, enough voters are left that are here.
+    /// S4: after any removal or promotion, a majority of the voters is reachable.
     #[test]
     fn a_majority_of_the_resulting_voters_is_here(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
@@ -105,7 +107,7 @@ proptest! {
         prop_assert!(here * 2 > voters.len(), "{action} leaves {here} of {} voters", voters.len());
     }
 
-    /// S1: with a store, no majority of the resulting voters may lie outside the record.
+    /// S1: with a store, every majority of the resulting voters includes a member of the stored member list.
     #[test]
     fn the_record_meets_every_majority_of_the_voters(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
@@ -122,7 +124,7 @@ proptest! {
         prop_assert!(outside * 2 <= voters.len(), "{action}: {outside} of {} voters are not recorded", voters.len());
     }
 
-    /// S5: one change at a time, and none but a removal while another member is away.
+    /// S5: membership changes one step at a time, and while a member is unreachable the only change is a removal.
     #[test]
     fn nobody_joins_while_another_member_is_away(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
@@ -140,7 +142,7 @@ proptest! {
         prop_assert!(action.kind() != Kind::AddLearner || learners == 0);
     }
 
-    /// S10: a newcomer is a learner first, and gets its vote when it has told that it has caught up.
+    /// S10: a new member joins as a learner, and is promoted only after it reports that it has caught up.
     #[test]
     fn who_is_promoted_has_caught_up(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
@@ -152,7 +154,7 @@ proptest! {
         prop_assert!(progress.is_some_and(|progress| progress.index + 500 >= own));
     }
 
-    /// S6, S12: a removal names what it saw, and what it saw is enough.
+    /// S6, S12: a removal states its evidence, and that evidence is sufficient.
     #[test]
     fn a_removal_rests_on_both_witnesses_or_on_a_proof(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
@@ -179,7 +181,7 @@ proptest! {
         }
     }
 
-    /// S6: data is set aside only after its disk gave itself up, or when it never served.
+    /// S6: data is quarantined only after its node ID is retired, or if it never served clients.
     #[test]
     fn data_is_set_aside_on_evidence_alone(scene in scenes_of(ENDS)) {
         let Scene(world) = &scene;
@@ -200,7 +202,8 @@ fn noted(world: &World) -> World {
     world
 }
 
-/// A leader of three whose third member is silent by both witnesses, for so many seconds.
+/// Returns the leader of three members and the third member's ID. Gossip and etcd have not heard from that member for
+/// the given seconds.
 fn one_silent(gossip: u64, etcd: u64) -> (World, MemberId) {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
@@ -211,7 +214,7 @@ fn one_silent(gossip: u64, etcd: u64) -> (World, MemberId) {
     (world, dead)
 }
 
-/// Whom it removes, once it has made its notes.
+/// Returns the member that the leader removes once it has saved its local state.
 fn removes(world: &World) -> Option<MemberId> {
     match plan::plan(&noted(world)).members {
         Some(Action::Remove(evidence)) => Some(evidence.subject().member),
@@ -219,7 +222,7 @@ fn removes(world: &World) -> Option<MemberId> {
     }
 }
 
-/// S12: both witnesses must have been silent, each for the whole time.
+/// S12: both gossip and etcd must have lost contact for the whole timeout.
 #[test]
 fn silence_of_one_witness_alone_removes_nobody() {
     let (both, dead) = one_silent(300, 300);
@@ -234,7 +237,8 @@ fn silence_of_one_witness_alone_removes_nobody() {
     assert_eq!(removes(&young), None, "this node has not listened for long enough itself");
 }
 
-/// Gossip kept it alive by news through others, though this node itself has long heard nothing directly.
+/// Gossip considered the peer alive on other nodes' reports, although this node had long received nothing from it
+/// directly.
 #[test]
 fn silence_in_gossip_begins_when_gossip_holds_it_dead() {
     let (mut world, dead) = one_silent(4_000, 4_000);
@@ -246,7 +250,8 @@ fn silence_in_gossip_begins_when_gossip_holds_it_dead() {
     assert_eq!(removes(&world), Some(dead));
 }
 
-/// S20: reads that work prove that a majority is heard; counters that do not show one were not read.
+/// S20: successful linearizable reads prove that a majority is reachable, so peer traffic counters that show otherwise
+/// are stale.
 #[test]
 fn counters_that_were_not_read_remove_nobody() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -270,7 +275,7 @@ fn counters_that_were_not_read_remove_nobody() {
     assert_eq!(removes(&world), None);
 }
 
-/// A disk that stands at the member's address under another id is its successor, when it says so itself.
+/// A node with another ID at a member's address proves that member gone, but only if it is heard directly.
 #[test]
 fn a_successor_proves_death_at_once_and_a_lost_mount_does_not() {
     let (mut world, dead) = one_silent(5, 5);
@@ -283,14 +288,15 @@ fn a_successor_proves_death_at_once_and_a_lost_mount_does_not() {
     let mut elsewhere = world.clone();
     elsewhere.peers.get_mut(&node(43)).unwrap().addr = addr(7);
     assert_eq!(removes(&elsewhere), None, "it speaks from another address");
-    // The record knows the disk as a mount, and the same machine answers without one.
+    // The stored member has its data on a mount, and the same machine answers without one.
     let mut unmounted = world;
     let lineage = unmounted.recall.lineage.as_mut().unwrap();
     lineage.members.iter_mut().filter(|member| member.member == dead).for_each(|member| member.mounted = true);
     assert_eq!(removes(&unmounted), None, "its disk is not lost, but not mounted");
 }
 
-/// S13: a founder that never ran has no name in etcd's list; the record knows its disk, and its successor replaces it.
+/// S13: an initial member that never ran has no name in etcd's member list. The stored list has its node ID, so it can
+/// still be replaced.
 #[test]
 fn a_founder_that_never_ran_can_be_replaced() {
     let (mut world, dead) = one_silent(5, 5);
@@ -303,7 +309,7 @@ fn a_founder_that_never_ran_can_be_replaced() {
     assert_eq!(removes(&world), Some(dead));
 }
 
-/// T4: backups go on while a member is away, which is when they are needed most.
+/// T4: backups continue while a member is down, which is when they are needed most.
 #[test]
 fn a_backup_waits_for_no_member() {
     let (mut world, _) = one_silent(20, 20);
@@ -313,7 +319,7 @@ fn a_backup_waits_for_no_member() {
     assert!(plan.report.to_string().contains("(MemberUnreachable)"), "{}", plan.report);
 }
 
-/// S13: nobody waits for a backup: a large one takes minutes, and one into a store that hangs never ends.
+/// S13: membership changes do not wait for a backup. A large one takes minutes, and one to a hung store never finishes.
 #[test]
 fn no_member_waits_for_a_backup() {
     let (mut world, dead) = one_silent(4_000, 4_000);
@@ -323,13 +329,13 @@ fn no_member_waits_for_a_backup() {
     assert_eq!(plan.backup, Some(Action::Archive), "{}", plan.report);
 }
 
-/// S4: with two of three away, nobody is removed, however dead the one is.
+/// S4: with two of three members unreachable, neither is removed, even if one is proved gone.
 #[test]
 fn a_removal_that_would_cost_the_quorum_waits() {
     let (mut world, dead) = one_silent(4_000, 4_000);
     let second = world.members().unwrap()[1].id;
     world.etcd.heard.insert(second, ago(4));
-    // Its death is a fact, so that only the quorum stands in the way.
+    // The member is proved gone, so only the quorum check blocks the removal.
     meet(&mut world, 3, Word { former: vec![node(3)], ..word(3, node(43)) }, Duration::from_secs(1));
     let plan = plan::plan(&world);
     assert!(plan.members.is_none());
@@ -337,7 +343,7 @@ fn a_removal_that_would_cost_the_quorum_waits() {
     assert!(plan.report.to_string().contains(&expected.to_string()), "{}", plan.report);
 }
 
-/// S5: etcd itself would take a newcomer while a voter is away, and lose its quorum with the next one.
+/// S5: etcd itself would accept a new member while a voter is down, and the next failure would then break quorum.
 #[test]
 fn nobody_is_added_beside_a_member_that_is_away() {
     let (mut world, dead) = one_silent(20, 20);
@@ -350,7 +356,8 @@ fn nobody_is_added_beside_a_member_that_is_away() {
     assert!(matches!(plan::learner::consider(&world), plan::Verdict::Act(Action::AddLearner { .. })));
 }
 
-/// S6: the evidence itself can be made from no other disk: not by any decision, now or later.
+/// S6: evidence for a quarantine can be constructed only for a disk that is retired or never served, whichever decision
+/// asks for it.
 #[test]
 fn evidence_about_data_is_made_of_the_disks_own_word() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -364,19 +371,20 @@ fn evidence_about_data_is_made_of_the_disks_own_word() {
     }
 }
 
-/// S1: what the store does not record yet cannot be a majority, or an epoch could end without it.
+/// S1: voters that are missing from the stored member list must not form a majority, or a new epoch could start without
+/// accounting for them.
 #[test]
 fn a_promotion_waits_for_the_record() {
     let (mut world, learner) = caught_up();
     assert_eq!(plan::plan(&world).members, Some(Action::Promote { member: learner }));
-    // The store is away, and knows one of the three.
+    // The store is unreachable, and its member list has only one of the three members.
     world.store = None;
     world.recall.lineage.as_mut().unwrap().members.truncate(1);
     let plan = plan::plan(&world);
     assert!(plan.report.to_string().contains(&Reason::RecordLags { member: learner }.to_string()), "{}", plan.report);
 }
 
-/// Two voters and a learner that has caught up.
+/// Returns the leader of two voters, and a learner that has caught up.
 fn caught_up() -> (World, MemberId) {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
@@ -390,7 +398,7 @@ fn caught_up() -> (World, MemberId) {
     (world, learner)
 }
 
-/// S12: who has only just begun to lead has not heard the other followers yet, and cannot call them silent.
+/// S12: a new leader has not monitored the followers for long enough to consider any of them unreachable.
 #[test]
 fn a_new_leader_listens_before_it_calls_anybody_silent() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -407,7 +415,8 @@ fn a_new_leader_listens_before_it_calls_anybody_silent() {
     }
 }
 
-/// S12: a successor is believed when etcd was listened to for a moment and did not hear the one that it replaces.
+/// S12: a replacement at a member's address counts only after etcd has received nothing from that member for a short
+/// time.
 #[test]
 fn a_successor_beside_a_living_etcd_replaces_nobody() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -427,7 +436,7 @@ fn a_successor_beside_a_living_etcd_replaces_nobody() {
     assert_eq!(removes(&world), None, "etcd still hears it");
 }
 
-/// S13: a node that was offered a seat and never took it does not stand in the way of another.
+/// S13: a node that was invited and never joined does not block other nodes from joining.
 #[test]
 fn a_seat_that_was_not_taken_goes_to_another() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -448,7 +457,7 @@ fn a_seat_that_was_not_taken_goes_to_another() {
     assert_eq!(next(&world), Some(node(4)), "its turn again");
 }
 
-/// S10: a learner that stalls loses its seat, whoever leads by then.
+/// S10: a stalled learner is removed, even by a leader that did not add it.
 #[test]
 fn a_learner_that_stalls_is_removed_by_a_new_leader_too() {
     let (mut world, learner) = caught_up();
@@ -463,7 +472,7 @@ fn a_learner_that_stalls_is_removed_by_a_new_leader_too() {
     assert_eq!(removes(&world), None, "it runs");
 }
 
-/// S10: the seat of a learner that is on its way is not taken from it by a leader that does not know it.
+/// S10: a leader that did not add a learner does not remove it while it is still joining.
 #[test]
 fn a_learner_that_says_where_it_belongs_keeps_its_seat() {
     let (mut world, learner) = caught_up();

@@ -14,7 +14,8 @@ use std::time::Duration;
 
 const MINUTE: Duration = Duration::from_mins(1);
 
-/// Empty nodes that are to go on with a lineage which has left archives of two epochs, the last one that of a pause, and no object.
+/// Returns empty nodes with `--lineage` set. The store has no lineage object, but has snapshots of two epochs; the last
+/// is the final snapshot of a pause.
 pub(crate) fn lost_lineage(choices: &mut Choices<'_>, size: usize) -> World {
     let [older, past] = [3, 4].map(|epoch| lineage(size, epoch, LineageState::Live, ClaimKind::Restore));
     let kept = ArchiveSeen { sealed: true, ..archive(&past, 60, node(1), true) };
@@ -47,7 +48,7 @@ fn view(world: &mut World) -> &mut StoreView {
     &mut world.store.as_mut().unwrap().value
 }
 
-/// The claim that replaces nothing and restores something.
+/// Returns the lineage object if the node plans to create it with a restore claim.
 fn follows(world: &World) -> Option<Box<Lineage>> {
     match plan::plan(world).node {
         Some(Action::WriteLineage { replaces: None, lineage }) if lineage.claim.kind == ClaimKind::Restore => {
@@ -64,7 +65,7 @@ fn does(world: &World) -> String {
 proptest! {
     #![proptest_config(cases(8_000))]
 
-    /// S1, S2, S3, S9: each part of the proof, computed anew.
+    /// S1, S2, S3, S9: checks each part of the proof independently of the planner.
     #[test]
     fn nothing_is_gone_on_with_that_may_live(scene in scenes_of(BEGINNINGS)) {
         let Scene(world) = &scene;
@@ -88,7 +89,8 @@ proptest! {
     }
 }
 
-/// S3, S9, S15, S16: a far later epoch begins with the newest archive, a pause's too, above all that can have been seen. Archives of others do not matter.
+/// S3, S9, S15, S16: the restore skips far ahead in epochs, uses the newest snapshot, including that of a pause, and
+/// bumps the revision above any that a client saw. Other lineages' snapshots are ignored.
 #[test]
 fn a_lost_lineage_is_gone_on_with_by_order() {
     let (mut world, kept) = lost();
@@ -109,7 +111,7 @@ fn a_final_snapshot_that_contradicts_the_deltas_is_not_followed() {
     assert!(follows(&world).unwrap().claim.source.is_some_and(|source| source.archive != kept.id));
 }
 
-/// S2: what is not there is not begun anew.
+/// S2: if the requested lineage has no backups, no empty cluster is bootstrapped instead.
 #[test]
 fn nothing_is_born_in_the_place_of_what_is_named() {
     let (mut world, _) = lost();
@@ -117,7 +119,8 @@ fn nothing_is_born_in_the_place_of_what_is_named() {
     assert!(does(&world).contains("(LineageNotFound)"), "{}", does(&world));
 }
 
-/// S3: what cannot be opened, and may be newer, is waited for; what a sealed disk alone had counts not against a later election.
+/// S3: a snapshot from a later term wins over a sealed disk's final snapshot. An unreadable snapshot that may be newer
+/// blocks the restore.
 #[test]
 fn the_newest_is_gone_on_with() {
     let (mut world, kept) = lost();
@@ -130,7 +133,8 @@ fn the_newest_is_gone_on_with() {
     assert!(does(&world).contains("its key is lost"), "{}", does(&world));
 }
 
-/// S13: nodes that remember the lineage go on as well, whatever state they remember, and from what it had come to.
+/// S13: nodes that still have a copy of the lineage object restore too, whatever its state, and count on from its
+/// epoch.
 #[test]
 fn who_remembers_the_lineage_goes_on_too() {
     let (world, kept) = lost();

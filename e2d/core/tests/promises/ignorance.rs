@@ -21,7 +21,7 @@ use e2d_core::word::EtcdWord;
 use proptest::prelude::*;
 use std::collections::BTreeMap;
 
-/// An act that destroys, or that changes who the cluster is.
+/// An action that destroys data or changes the cluster's membership.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Danger {
     Remove(MemberId),
@@ -32,7 +32,7 @@ enum Danger {
     LiftAlarm,
     Quarantine,
     Abandon,
-    /// Tells that an identity is gone for good, which proves its member dead.
+    /// Publishes that a node ID is retired, which proves its member gone.
     Disown(NodeId),
     Restore,
     Claim,
@@ -58,13 +58,13 @@ fn danger(world: &World, action: &Action) -> Option<Danger> {
     }
 }
 
-/// What a node means to do: now, and as soon as it has made its notes.
+/// What a node plans to do, both now and once it has saved its local state.
 #[derive(Default)]
 struct Intent {
     dangers: Vec<Danger>,
-    /// The decisions that spoke.
+    /// The decisions that returned a wait or an action.
     spoke: Vec<&'static str>,
-    /// Whether a lineage copy is written down that is new to this disk.
+    /// Whether the node saves a copy of the lineage object that is new to it.
     learns: bool,
 }
 
@@ -79,7 +79,8 @@ fn intended(world: &World) -> Intent {
     let mut intent = Intent::default();
     for _ in 0..6 {
         let plan = plan::plan(&world);
-        // Once an identity is given up, that its data is set aside is nothing more; that it is told may be.
+        // Once the node ID is retired, quarantining its data is no additional danger, but publishing the retirement can
+        // be.
         let given_up = intent.dangers.contains(&Danger::Abandon);
         let dangers = plan.acts().filter_map(|(_, action)| danger(&world, action));
         intent.dangers.extend(dangers.filter(|danger| !given_up || *danger != Danger::Quarantine));
@@ -104,7 +105,7 @@ fn intended(world: &World) -> Intent {
     intent
 }
 
-/// What makes an act safe that only a loss has brought out; `None`: nothing does.
+/// Returns why an action that only a lost observation enabled is still safe, or `None` if it is not.
 fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'static str> {
     let membership = matches!(danger, Danger::Remove(_) | Danger::Promote(_) | Danger::AddLearner);
     let of_gossip =
@@ -130,7 +131,8 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
         );
     }
     let never_a_member = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty);
-    // A disk at its member's own place tells that it gave itself up, for whatever reason that was good enough.
+    // A disk at its member's own address publishes that its ID is retired, so it needs the same justification as the
+    // retirement.
     let (told, danger) = match danger {
         Danger::Disown(_) => (true, Danger::Abandon),
         other => (false, other),
@@ -202,17 +204,18 @@ fn excuse(world: &World, full: &Intent, loss: Loss, danger: Danger) -> Option<&'
     None
 }
 
-/// Whether a newer lineage copy would be written down first.
+/// Returns whether the lost observation may carry a newer lineage object, which the node would have saved first.
 fn news(world: &World, loss: Loss) -> bool {
     let carries = matches!(
         loss,
         Loss::Copy(_) | Loss::Peer(_) | Loss::Store | Loss::StoreAge | Loss::StoreOutdated | Loss::TroubleAge
     );
-    // After a failed try to write it down it is still the news.
+    // The object is still new after a failed attempt to save it.
     carries && intended(&World { failures: BTreeMap::new(), ..world.clone() }).learns
 }
 
-/// The same, once the lineage copy that it has just learned is on its disk: only then does it change members.
+/// Returns the world after the node has saved the lineage object that it just learned. Only then does it change the
+/// membership.
 fn noted(world: &World) -> World {
     let mut world = world.clone();
     if let Some(Action::Recall(recall)) = plan::plan(&world).node {
@@ -230,7 +233,7 @@ fn witnessed(world: &World) -> bool {
         .any(|told| told)
 }
 
-/// Whether the node that is lost tells that it is the same member as this one.
+/// Returns whether the peer whose state is lost reports the same member ID as this node.
 fn tells_of_a_copy(world: &World, loss: Loss) -> bool {
     let (Loss::Word(node) | Loss::Life(node) | Loss::Peer(node)) = loss else { return false };
     let told = world.peers.get(&node).and_then(|peer| peer.word.as_ref()?.place);
@@ -270,10 +273,10 @@ fn etcd_is_silent(world: &World, member: &Member) -> bool {
     world.now.since(last.max(*since).max(listened)) >= world.policy.replace_after
 }
 
-/// Checks that no single loss of an observation brings out a danger.
+/// Checks that losing any single observation enables no dangerous action.
 fn check(world: &World) -> Result<(), String> {
     let mut full = intended(world);
-    // A note that failed is tried again, and what it was in the way of follows.
+    // A failed write of local state is retried, so the actions that it blocked count too.
     let mut noted = world.clone();
     for kind in [Kind::Recall, Kind::Remember] {
         noted.succeeded(kind);

@@ -10,14 +10,14 @@ use e2d_core::plan;
 use e2d_core::word::{StoreWord, Word};
 use std::time::Duration;
 
-/// A backup of another program, as an import leaves it.
+/// Returns another tool's backup, as an import stores it.
 fn imported(revision: i64, verified: bool) -> ArchiveSeen {
     let any = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let lineage = LineageId(0x01d + u128::from(revision.unsigned_abs()));
     ArchiveSeen { lineage, epoch: Epoch(0), ..archive(&any, revision, node(0), verified) }
 }
 
-/// Empty nodes, and a store in which another program's backups lie.
+/// Returns empty nodes whose store holds another tool's backups.
 pub(crate) fn old_backups(choices: &mut Choices<'_>, size: usize) -> World {
     let mut world = worlds::quiet(size, true);
     world.policy.imports = choices.chance(50);
@@ -42,19 +42,19 @@ fn ready(archives: Vec<ArchiveSeen>) -> World {
     world
 }
 
-/// What a world does, or why it waits.
+/// Returns the planned action, or the reason for waiting.
 fn does(world: &World) -> String {
     plan::plan(world).report.to_string()
 }
 
-/// S2: whose backups these are, and whether their cluster is gone, nobody can see.
+/// S2: e2d cannot tell which cluster these backups belong to, or whether that cluster is gone.
 #[test]
 fn old_backups_wait_for_an_order() {
     assert!(does(&ready(vec![])).contains("(ImportRequired)"));
     assert!(does(&ready(vec![imported(50, false)])).contains("(ImportRequired)"));
 }
 
-/// S7: where the order stands in the configuration, the first of the founders imports for all, and none while anybody has data.
+/// S7: if the import is configured, the first initial member runs it for all. None does while any node has data.
 #[test]
 fn one_node_imports_for_all() {
     let mut world = ready(vec![]);
@@ -69,7 +69,7 @@ fn one_node_imports_for_all() {
     assert!(does(&world).contains("(PeerHasData)"), "{}", does(&world));
 }
 
-/// S7, S9, S15: the empty nodes begin epoch 1 of the lineage that the import has made, from the newest that was verified.
+/// S7, S9, S15: the empty nodes start epoch 1 of the imported lineage from its newest verified snapshot.
 #[test]
 fn what_was_imported_is_begun_with() {
     let newest = imported(51, true);
@@ -83,8 +83,8 @@ fn what_was_imported_is_begun_with() {
     assert_eq!(lineage.claim.founders.len(), 3);
 }
 
-/// S2, S3, S15: an archive of an epoch says that a lineage was lost, whatever was imported beside it; and one that is newer and closed is
-/// not passed over.
+/// S2, S3, S15: a snapshot of an e2d epoch shows that a lineage object was lost, even if there is also an import. A
+/// newer unreadable snapshot is not skipped.
 #[test]
 fn nothing_is_begun_over_what_may_be_newer() {
     let of_an_epoch = ArchiveSeen { epoch: Epoch(1), ..imported(10, true) };

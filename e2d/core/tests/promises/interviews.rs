@@ -13,18 +13,18 @@ use e2d_core::time::Moment;
 use e2d_core::word::Known;
 use std::collections::BTreeMap;
 use std::time::Duration;
-/// What was asked about start 4 at a moment, and answered again just now.
+/// Returns a startup check for start 4 that began at `since`, whose replies were repeated a second ago.
 fn asked(since: Moment, answers: BTreeMap<NodeId, Testimony>) -> Interview {
     let heard = answers.keys().map(|node| (*node, ago(1))).collect();
     Interview { start: 4, since, grown: since, answers, heard }
 }
 
-/// What somebody answers about start 4 who knows this lineage, and serves nobody.
+/// Returns the reply for start 4 from a peer that knows this lineage and has no quorum.
 fn told(lineage: &Lineage, heard: Option<Heard>) -> Testimony {
     Testimony { start: 4, known: Some(known(lineage)), removed: false, serves: false, heard, away: false, index: 0 }
 }
 
-/// A member of three with its data, whose two fellows have answered that all is well.
+/// Returns one of three members, with its data. Both peers have answered its startup check without objection.
 fn answered() -> World {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&lineage, Phase::Member);
@@ -51,7 +51,8 @@ fn newer(state: LineageState) -> Known {
     known(&lineage(3, 2, state, ClaimKind::Restore))
 }
 
-/// A disk may lack the last entries that were once archived of it, sealed: its fellows did not agree to them.
+/// A disk may lack the last entries of its own final snapshot from a pause, because the other members never committed
+/// them.
 #[test]
 fn what_was_outvoted_does_not_hold_the_start_back() {
     let mut world = answered();
@@ -82,7 +83,7 @@ fn a_detected_rollback_blocks_the_start_without_a_current_listing() {
     }
 }
 
-/// S11, S16: each thing that the others may know better.
+/// S11, S16: covers each objection that a peer or the store can raise.
 #[test]
 fn an_answer_that_knows_better_holds_the_start_back() {
     type Change = fn(&mut World);
@@ -122,7 +123,7 @@ fn an_answer_that_knows_better_holds_the_start_back() {
     }
 }
 
-/// One answer of two is a majority of three with the asker itself.
+/// One reply, together with the starting node itself, is a majority of three.
 #[test]
 fn a_majority_that_answers_is_enough() {
     let mut world = answered();
@@ -142,7 +143,7 @@ fn a_start_does_not_wait_for_the_store() {
     assert!(launch(&world).is_some());
 }
 
-/// S13: a member whose data a quorum would fill again gives it up; where nobody would, it is kept.
+/// S13: a rolled-back member retires its data only if there is a quorum to resync from.
 #[test]
 fn data_that_went_back_is_given_up_only_where_it_comes_back() {
     let gives_up = |serves: bool| {
@@ -155,8 +156,8 @@ fn data_that_went_back_is_given_up_only_where_it_comes_back() {
     assert!(gives_up(true) && !gives_up(false));
 }
 
-/// S4, S13: a member that etcd calls removed gives its data up to those who serve, and keeps it while nobody does: the
-/// others may have been lost while they agreed on the removal.
+/// S4, S13: a member that etcd reports as removed retires its data only once others serve, because they may have been
+/// lost while committing the removal.
 #[test]
 fn a_removed_member_keeps_its_data_until_others_serve() {
     let removed = |serves: bool| {
@@ -169,7 +170,7 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
     assert!(removed(false).contains("(MemberRemoved)"), "{}", removed(false));
 }
 
-/// S4: a witness whose own etcd has only just come into view does not take the silence of others for their presence.
+/// S4: a peer whose etcd has only just started does not assume that members it has not heard from are reachable.
 #[test]
 fn presence_is_what_was_heard_lately() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -189,7 +190,8 @@ fn question(world: &World) -> Question {
     Question { node: node(2), boot: BootId(5), start: 9, place: Place { member, ..place } }
 }
 
-/// S11, S20: what proves the data worthless does not come out only when another answer is missing.
+/// S11, S20: a reported removal takes precedence, so that losing another reply is never what makes the node retire its
+/// data.
 #[test]
 fn a_removal_outweighs_news_of_an_epoch_that_forms() {
     let mut world = answered();
@@ -200,7 +202,7 @@ fn a_removal_outweighs_news_of_an_epoch_that_forms() {
     assert!(report.contains("was removed"), "{report}");
 }
 
-/// S11: a disk that has forgotten who its fellows are asks until somebody tells it.
+/// S11: a node that has lost its member list keeps querying until a peer supplies one.
 #[test]
 fn a_disk_that_forgot_its_fellows_does_not_start_alone() {
     let mut world = answered();
@@ -209,14 +211,14 @@ fn a_disk_that_forgot_its_fellows_does_not_start_alone() {
     world.interview.as_mut().unwrap().answers.clear();
     world.interview.as_mut().unwrap().since = ago(60);
     assert!(launch(&world).is_none());
-    // A cluster that was just taken over knows only itself.
+    // A member of a newly adopted cluster knows only itself.
     let place = world.state.place.as_mut().unwrap();
     (place.lineage, place.epoch) = (e2d_core::id::LineageId(0), Epoch(0));
     assert!(launch(&world).is_some());
 }
 
-/// S11: a promise may be a copy, or a repetition, of one under which the disk has voted since: it asks first. Only in a
-/// birth nobody runs before all have promised.
+/// S11: an initial member's state may be a copy or a rollback of one that has since voted in raft, so it runs the
+/// startup check first. The exception is a bootstrap, in which no member starts before all have committed to the claim.
 #[test]
 fn a_promise_asks_before_it_starts() {
     let forming = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
@@ -236,7 +238,8 @@ fn a_promise_asks_before_it_starts() {
     assert!(launch(&world).is_some(), "it promised in this very run: {}", plan::plan(&world).report);
 }
 
-/// S11: a restore starts only on a look at the store: it may show that this disk has run before, and was set back.
+/// S11: a restored member polls the store before its first start, because the store may show that this disk ran before
+/// and was rolled back.
 #[test]
 fn a_restore_looks_at_the_store_before_its_first_start() {
     let lineage = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
@@ -252,8 +255,8 @@ fn a_restore_looks_at_the_store_before_its_first_start() {
     assert!(!runs(&world), "{}", plan::plan(&world).report);
 }
 
-/// S11: a witness that is not where its member belongs may be a copy, whose original has heard more since: it says so, what it
-/// knows counts against who asks, and never for it.
+/// S11: a peer that is not at its member's address may be a disk copy, whose original has seen more since. It flags
+/// this in its reply, which can then block a start but does not count towards the majority.
 #[test]
 fn a_witness_away_from_home_counts_against_alone() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -279,7 +282,7 @@ fn a_witness_away_from_home_counts_against_alone() {
     assert!(matches!(found(true, Some(further)), Finding::WentBack { .. }));
 }
 
-/// S11: a founder whose disk went back under a claim that has served nobody makes way for another identity.
+/// S11: an initial member whose disk was rolled back retires its node ID if the epoch has not served clients yet.
 #[test]
 fn a_founder_that_went_back_gives_its_identity_up_while_nobody_is_served() {
     for state in [LineageState::Forming, LineageState::Live] {
@@ -296,8 +299,8 @@ fn a_founder_that_went_back_gives_its_identity_up_while_nobody_is_served() {
     }
 }
 
-/// S11: a copy of a disk asks nothing in its original's name, damaged or not: an answer to the original would then say that
-/// it had gone back.
+/// S11: a disk copy, damaged or not, sends no startup check under its original's node ID. Peers would otherwise tell
+/// the original that it was rolled back.
 #[test]
 fn a_copy_asks_nothing() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -315,7 +318,8 @@ fn a_copy_asks_nothing() {
     }
 }
 
-/// S13: a newcomer whose etcd never wrote anything, and whose seat was given to another meanwhile, asks and begins anew.
+/// S13: a joining member whose etcd wrote nothing, and whose slot has since gone to another node, queries its peers and
+/// retires its ID.
 #[test]
 fn a_newcomer_without_a_seat_begins_anew() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -339,7 +343,8 @@ fn a_newcomer_without_a_seat_begins_anew() {
     assert!(matches!(next(&world), Some(Action::Remember(state)) if state.phase == Phase::Abandoned));
 }
 
-/// S4 S20: who served a while ago may have lost everything since: damaged data is given up on a fresh answer alone.
+/// S4, S20: a peer that served a while ago may have lost its data since, so retiring damaged data requires a recent
+/// reply.
 #[test]
 fn damaged_data_is_not_given_up_on_an_old_answer() {
     let mut world = answered();
@@ -350,7 +355,7 @@ fn damaged_data_is_not_given_up_on_an_old_answer() {
     assert!(!gives_up(&world));
 }
 
-/// S11: who was added a moment ago is not on an older list, and was not removed.
+/// S11: a member that was just added is missing from an older member list, which does not mean that it was removed.
 #[test]
 fn a_list_from_before_the_question_removes_nobody() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -371,7 +376,8 @@ fn a_list_from_before_the_question_removes_nobody() {
     assert!(!removed(&world), "its word does not tell of that seat yet");
 }
 
-/// S13: whom a disk asks before it starts: the voters, and those that the newest record names.
+/// S13: before it starts, a node queries the voters of the newest member list, whether that is etcd's or the stored
+/// one.
 #[test]
 fn the_interview_asks_the_voters_of_the_newest_list() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -388,7 +394,7 @@ fn the_interview_asks_the_voters_of_the_newest_list() {
     assert_eq!(asked(&world), fellows(&[1, 2, 3], 2));
     world.recall.members[2].learner = true;
     assert_eq!(asked(&world), fellows(&[1, 2], 2), "a learner has no vote");
-    // Two were replaced while this disk was away.
+    // Two members were replaced while this node was down.
     let known = world.recall.lineage.as_mut().unwrap();
     known.seq += 4;
     (known.members[1].node, known.members[2].node) = (Some(node(8)), Some(node(9)));
@@ -408,8 +414,8 @@ fn an_adopted_member_without_a_recorded_node_counts_once_it_reports() {
     assert_eq!(interview::fellows(&world, &place).nodes, [1, 2, 3].map(node));
 }
 
-/// S3, S11: what was archived was agreed on, so that a majority of disks that go less far was set back, whoever's archive it is. Where others serve, or one
-/// goes as far, a disk that lags may start.
+/// S3, S11: a snapshot holds only committed entries, so a majority of disks behind it was rolled back, whichever node
+/// took it. A lagging disk may start if other members serve, or if one has reached the snapshot's index.
 #[test]
 fn a_majority_that_was_set_back_does_not_start() {
     let starts = |witness: u64, serves: bool| {

@@ -12,7 +12,8 @@ use std::time::Duration;
 
 const SEAT: MemberId = MemberId(0x1ea2);
 
-/// An empty disk on machine 3, where member 3 was, whom the leader offers a seat; and the lineage, which still has member 3.
+/// Returns an empty node at member 3's address, which the leader invites to join, and the lineage object, which still
+/// lists member 3.
 fn invited() -> (World, Lineage) {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::quiet(3, true);
@@ -29,7 +30,8 @@ fn invited() -> (World, Lineage) {
     (world, live)
 }
 
-/// Makes its notes, as the shell does, up to the first act or wait that is about others.
+/// Applies the local state writes and begins the startup check, as the daemon does, up to the first step that depends
+/// on other nodes.
 fn prepare(world: &mut World) {
     loop {
         match plan::plan(world).node {
@@ -40,8 +42,8 @@ fn prepare(world: &mut World) {
     }
 }
 
-/// S10, S11: it starts when the voters that are left were asked; whom it replaces is not waited for, and a list that is
-/// older than the offer does not count against it.
+/// S10, S11: a joining member starts once it has queried the remaining voters. It does not wait for the member that it
+/// replaces, and ignores a member list that predates its invitation.
 #[test]
 fn a_newcomer_asks_before_its_first_start() {
     let (mut world, live) = invited();
@@ -73,8 +75,8 @@ fn a_newcomer_asks_before_its_first_start() {
     );
 }
 
-/// S11: an empty disk that was set back to before its first start does not take its seat again: whoever was asked about
-/// that start remembers it.
+/// S11: a disk that was rolled back to before its first start does not reuse its member ID, because the peers that it
+/// queried remember that start.
 #[test]
 fn a_newcomer_that_went_back_is_somebody_else() {
     let (mut world, live) = invited();

@@ -10,7 +10,7 @@ use e2d_core::observe::{Accord, Peer, World};
 use e2d_core::time::Moment;
 use std::time::Duration;
 
-/// Something that is not known, or not known freshly.
+/// An observation that is missing or stale.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Loss {
     Store,
@@ -59,7 +59,7 @@ pub(crate) enum Loss {
 
 const AGES: [Duration; 3] = [Duration::from_secs(2), Duration::from_secs(40), Duration::from_hours(2)];
 
-/// Every world that differs from `world` by one loss.
+/// Returns every world that differs from `world` by one missing or stale observation.
 pub(crate) fn all(world: &World) -> Vec<(Loss, World)> {
     let mut worlds = Vec::new();
     let mut lose = |loss: Loss, change: &dyn Fn(&mut World)| {

@@ -16,7 +16,8 @@ fn claims(world: &World) -> bool {
     matches!(plan::plan(world).node, Some(Action::WriteLineage { lineage, .. }) if lineage.state == LineageState::Forming)
 }
 
-/// An empty disk on a machine of this name, with this address, beside the store of a cluster of one.
+/// Returns an empty node with this machine ID and peer URL. Its store lists a single member at the same URL, on the
+/// machine `recorded`.
 fn beside_a_lone_node(machine: &str, at: &str, recorded: &str) -> World {
     let mut live = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
     (live.members[0].peer_url, live.members[0].machine) = (at.to_owned(), Some(recorded.to_owned()));
@@ -28,7 +29,8 @@ fn beside_a_lone_node(machine: &str, at: &str, recorded: &str) -> World {
     world
 }
 
-/// S1 S3: every machine has a loopback address. That somebody stands there proves nobody else gone, but on the same machine.
+/// S1, S3: every machine has a loopback address, so a new node at one proves the old member gone only on the same
+/// machine.
 #[test]
 fn a_loopback_address_is_every_machines_own() {
     for at in ["http://127.0.0.1:2380", "http://[::1]:2380", "http://localhost:2380"] {
@@ -43,7 +45,7 @@ fn a_loopback_address_is_every_machines_own() {
     assert!(claims(&worlds::unanswered(&replaced)) && !claims(&replaced), "a routable address needs a challenge");
 }
 
-/// S13 S17: members that run without e2d cannot be asked, and keep nobody who can from starting.
+/// S13, S17: members that run without e2d cannot answer the startup check, and do not block the others from starting.
 #[test]
 fn a_cluster_that_is_taken_over_node_by_node_restarts() {
     let restarts = |size: usize, under_e2d: usize, answers: usize| {
@@ -66,7 +68,7 @@ fn a_cluster_that_is_taken_over_node_by_node_restarts() {
     assert!(restarts(5, 4, 2) && !restarts(5, 4, 1), "a majority is enough");
 }
 
-/// S3: what proves a disk lost is the machine on which it was last, not the one on which it was first.
+/// S3: proof that a disk is lost must refer to the machine that it was last on, not the one that it started on.
 #[test]
 fn the_record_follows_a_disk_to_another_machine() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -87,7 +89,8 @@ fn the_record_follows_a_disk_to_another_machine() {
     assert_eq!(recorded(&world).machine.as_deref(), Some("machine2"), "a disk that does not run may be anywhere");
 }
 
-/// S3 S13: etcd's list may name a machine in another way than its e2d does; a successor is known by either.
+/// S3, S13: etcd's member list may use a different URL for a machine than its e2d does. A replacement is recognised by
+/// either.
 #[test]
 fn a_member_with_a_name_for_an_address_is_succeeded() {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -110,7 +113,7 @@ fn a_member_with_a_name_for_an_address_is_succeeded() {
     let plan = plan::plan(&world);
     let removes = |act: &Action| matches!(act, Action::Remove(evidence) if evidence.subject().member == seat);
     assert!(plan.members.as_ref().is_some_and(removes), "{}", plan.report);
-    // And when all are lost, the record is enough.
+    // If all members are lost, the stored member list is enough to prove it.
     let mut empty = worlds::quiet(3, true);
     empty.identity.as_mut().unwrap().node = node(41);
     empty.recall.lineage = Some(live.clone());
@@ -121,7 +124,7 @@ fn a_member_with_a_name_for_an_address_is_succeeded() {
     assert!(claims(&empty), "{}", plan::plan(&empty).report);
 }
 
-/// S10: whoever joins is told every address of every member, as etcd wants it.
+/// S10: an invitation lists every peer URL of every member, as etcd requires.
 #[test]
 fn an_offer_names_all_addresses_of_a_member() {
     let live: Lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -137,7 +140,8 @@ fn an_offer_names_all_addresses_of_a_member() {
     );
 }
 
-/// S6 S12: a machine that the cloud has ended never speaks again. One that still speaks was not meant, and a disk that was mounted there may be on its way.
+/// S6, S12: a terminated instance proves its member gone, unless the node is still reachable. A mounted volume first
+/// gets time to be attached to another instance.
 #[test]
 fn the_cloud_knows_who_is_gone() {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);

@@ -19,7 +19,7 @@ const STATES: [LineageState; 4] =
     [LineageState::Forming, LineageState::Live, LineageState::Pausing, LineageState::Paused];
 const KINDS: [Kind; 6] = [Kind::Remember, Kind::Start, Kind::WriteLineage, Kind::Remove, Kind::Recall, Kind::Restore];
 
-/// Changes one thing.
+/// Applies one random mutation.
 pub(crate) fn disturb(choices: &mut Choices<'_>, world: &mut World) {
     match choices.pick(10) {
         0 => own_disk(choices, world),
@@ -63,7 +63,7 @@ fn own_disk(choices: &mut Choices<'_>, world: &mut World) {
 fn own_lineage(choices: &mut Choices<'_>, world: &mut World) {
     let size = world.policy.size;
     match choices.pick(12) {
-        // Somebody has ordered an end, and the store shows it.
+        // An operator has requested a pause, restore or recovery, and the store shows it.
         10 | 11 => {
             let source = lineage(size, 2, LineageState::Live, ClaimKind::Restore).claim.source;
             let next = [Some(Next::Rest), Some(Next::GoOn), source.map(Next::Restore)];
@@ -90,14 +90,14 @@ fn own_lineage(choices: &mut Choices<'_>, world: &mut World) {
             world.copies.insert(node(2), copy);
         }
         5 => {
-            // As many writes as can be counted.
+            // The write counter is at its maximum.
             let stored = world.store.as_mut().and_then(|seen| seen.value.lineage.as_mut()).map(|(lineage, _)| lineage);
             world.recall.lineage.iter_mut().chain(stored).for_each(|lineage| lineage.seq = u64::MAX);
         }
         n => {
             let Some(lineage) = &mut world.recall.lineage else { return };
             match n {
-                // Gossip was faster than the own look at the store.
+                // Gossip delivered a newer lineage object before this node polled the store.
                 9 => (lineage.seq, lineage.nonce) = (lineage.seq.saturating_add(1), Nonce(8)),
                 6 => lineage.state = choices.one_of(&STATES),
                 7 => lineage.members.truncate(choices.pick(2)),

@@ -11,7 +11,7 @@ use e2d_core::safety;
 use proptest::prelude::*;
 use std::time::Duration;
 
-/// A leader of `size` voters that hears all of them.
+/// Returns the leader of `size` voters, all of them reachable.
 fn cluster(size: usize) -> World {
     worlds::leader(&lineage(size, 1, LineageState::Live, ClaimKind::Birth))
 }
@@ -21,7 +21,7 @@ fn ids(world: &World) -> Vec<MemberId> {
     world.members().unwrap().iter().map(|member| member.id).filter(|id| *id != me).collect()
 }
 
-/// Silent for etcd and for gossip, since a moment ago: far too short for the plan.
+/// Makes a member unreachable for both etcd and gossip, but too briefly for an automatic removal.
 fn silence(world: &mut World, member: MemberId) {
     world.etcd.heard.insert(member, ago(4));
     let node = world.members().unwrap().iter().find(|listed| listed.id == member).unwrap().node().unwrap();
@@ -37,7 +37,7 @@ fn a_word_stands_for_the_proof_of_death_and_is_named() {
     let evidence = operator::remove(&world, dead, "an operator (uid 0)").unwrap();
     assert_eq!(evidence.subject().member, dead);
     assert!(evidence.because().contains("requested by an operator (uid 0)"), "{}", evidence.because());
-    // A hold does not stop what a person orders.
+    // A hold does not block an operator's request.
     world.hold = Some(Hold { reason: "maintenance".into(), remaining: Duration::from_secs(9) });
     assert!(operator::remove(&world, dead, "an operator").is_ok());
 }
@@ -50,7 +50,7 @@ fn who_is_alive_is_not_gone() {
         let refused = operator::remove(&world, member, "an operator").unwrap_err();
         assert_eq!(refused, Refused::Unsafe(Reason::Alive(member)));
     }
-    // Seen by gossip alone: the peer port is cut, and a person may know better.
+    // Only gossip reaches the member: its peer port is blocked, and the operator may know more than e2d.
     world.etcd.heard.insert(one, ago(4));
     assert!(operator::remove(&world, one, "an operator").is_ok());
 }
@@ -84,7 +84,7 @@ fn the_leaders_node_acts_and_is_named() {
     assert_eq!(unknown, Refused::NoMember(MemberId(99)));
 }
 
-/// S16: an archive goes into the epoch that the store holds live, and into no other.
+/// S16: a snapshot is taken only in the epoch that the store shows as live.
 #[test]
 fn an_archive_is_taken_into_the_current_epoch_alone() {
     let now = lineage(3, 2, LineageState::Live, ClaimKind::Birth);
@@ -120,8 +120,8 @@ fn the_heir_is_the_voter_that_came_furthest() {
 proptest! {
     #![proptest_config(cases(600))]
 
-    /// S4, S5: in no world does an operator's word leave too few that can commit, remove two at once, or
-    /// remove somebody else than was named.
+    /// S4, S5: an operator's removal never breaks quorum, removes two members at once, or removes a different member
+    /// than the one named.
     #[test]
     fn no_word_leaves_too_few(scene in scenes(), nth in 0usize..6) {
         let Scene(world) = &scene;

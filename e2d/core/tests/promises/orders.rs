@@ -12,7 +12,7 @@ use e2d_core::reason::Reason;
 use proptest::prelude::*;
 use std::time::Duration;
 
-/// What an order to hold forbids: whatever changes the cluster, or gives data up.
+/// Returns whether a hold forbids the action: it changes the cluster or discards data.
 fn changes_the_cluster(action: &Action) -> bool {
     match action.kind() {
         Kind::Restore
@@ -41,7 +41,7 @@ fn changes_the_cluster(action: &Action) -> bool {
     }
 }
 
-/// Counters from a disk or from the store may stand at their end: the plan says something all the same.
+/// Counters read from disk or from the store may be at their maximum, and planning must still work.
 #[test]
 fn counters_at_their_end_do_not_break_the_plan() {
     let mut lineage = worlds::lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -70,7 +70,8 @@ proptest! {
         prop_assert_eq!(told, Ok(plan.word));
     }
 
-    /// A hold turns an act that changes the cluster into a wait, and lets all others be, as well as what a person has ordered of the whole cluster.
+    /// A hold turns an action that changes the cluster into a wait. It affects neither other actions nor a pause,
+    /// restore or recovery that an operator requested.
     #[test]
     fn a_hold_stops_what_changes_the_cluster_and_nothing_else(scene in scenes()) {
         let free = World { hold: None, ..scene.0.clone() };
@@ -90,7 +91,7 @@ proptest! {
         }
     }
 
-    /// After a failure an act waits, and no longer than its limit.
+    /// A failed action is retried after a bounded backoff.
     #[test]
     fn a_failed_act_is_tried_again(count in 0u32..200, scene in scenes()) {
         let free = World { failures: [].into(), ..scene.0 };

@@ -16,7 +16,7 @@ use std::time::Duration;
 
 const MINUTE: Duration = Duration::from_mins(1);
 
-/// An epoch of three that ends.
+/// Returns the lineage object of a three-member epoch with a pause, restore or recovery request.
 pub(crate) fn ended(state: LineageState, next: Next) -> Lineage {
     let mut lineage = lineage(3, 1, state, ClaimKind::Birth);
     lineage.ending = Some(Ending { next, lost: vec![], by: "somebody".to_owned(), automatic: false });
@@ -30,7 +30,7 @@ fn members(lineage: &Lineage) -> Vec<MemberId> {
     lineage.members.iter().map(|member| member.member).collect()
 }
 
-/// Machine 1, whose sealed disk ends with this entry.
+/// Returns node 1 with a sealed disk whose log ends at `index`.
 pub(crate) fn sealed(lineage: &Lineage, index: u64) -> World {
     let mut world = worlds::settled(lineage, Phase::Sealed);
     world.state.seal = Some(lineage.seq);
@@ -41,7 +41,7 @@ pub(crate) fn sealed(lineage: &Lineage, index: u64) -> World {
     world
 }
 
-/// Another such machine.
+/// Adds node `n` as a peer with a sealed disk whose log ends at `index`.
 fn meet_sealed(world: &mut World, lineage: &Lineage, n: usize, index: u64) {
     let told = Word {
         phase: Phase::Sealed,
@@ -67,7 +67,8 @@ pub(crate) fn waits(world: &World) -> Option<Reason> {
     lines.into_iter().find_map(|line| if let Verdict::Wait(reason) = line.verdict { Some(reason) } else { None })
 }
 
-/// Whoever has the newest entry keeps the epoch, when a majority is sealed; and only what was read back counts.
+/// Once a majority is sealed, the node with the newest log entry takes the final snapshot. It is pinned only after
+/// verification.
 #[test]
 fn the_newest_disk_of_a_majority_keeps_the_epoch() {
     let pausing = ended(LineageState::Pausing, Next::Rest);
@@ -130,7 +131,7 @@ fn a_restore_that_needs_missing_credentials_does_not_stop_the_cluster() {
     }
 }
 
-/// A seal that was made under another version of the object may have been broken since.
+/// A seal that was made under another version of the lineage object may have been lifted since.
 #[test]
 fn a_seal_counts_for_one_order() {
     let pausing = ended(LineageState::Pausing, Next::Rest);
@@ -140,7 +141,8 @@ fn a_seal_counts_for_one_order() {
     assert_ne!(plan::plan(&world).node, Some(Action::Conserve));
 }
 
-/// What is paused goes on as it is where a majority of its disks is, and from the store elsewhere: one write decides.
+/// A paused epoch resumes from its disks if a majority of them is present, and is otherwise restored from the store.
+/// One write of the lineage object decides which.
 #[test]
 fn a_paused_epoch_goes_on_where_its_disks_are() {
     let paused = ended(LineageState::Paused, Next::GoOn);
@@ -159,7 +161,7 @@ fn a_paused_epoch_goes_on_where_its_disks_are() {
     assert_eq!((next.state, next.epoch, next.ending, next.pinned), (LineageState::Live, paused.epoch, None, None));
 }
 
-/// S14: a disk is given up only while the store has what it held.
+/// S14: a sealed disk is retired only while the store has the final snapshot.
 #[test]
 fn a_sealed_disk_is_kept_until_its_archive_is_seen() {
     let source = lineage(3, 2, LineageState::Live, ClaimKind::Restore).claim.source.unwrap();
@@ -174,7 +176,7 @@ fn a_sealed_disk_is_kept_until_its_archive_is_seen() {
     assert_eq!(waits(&world), Some(Reason::ArchiveMissing(kept.id)));
 }
 
-/// S17: while the store is away, nobody stops for an order that others tell of.
+/// S17: while the store is unreachable, a node does not stop etcd for a pause that it knows only through gossip.
 #[test]
 fn an_order_that_the_store_does_not_show_stops_nobody() {
     let pausing = ended(LineageState::Pausing, Next::Rest);
@@ -185,7 +187,8 @@ fn an_order_that_the_store_does_not_show_stops_nobody() {
     assert_eq!(plan::plan(&world).node, None);
 }
 
-/// Two of three have a successor: with the policy the third orders what a person would have, after a while; a silent one is waited for.
+/// Two of three members are replaced. With `--quorum-loss-policy auto`, the third requests a recovery after a delay. It
+/// keeps waiting for a member that is only unreachable.
 #[test]
 fn a_majority_that_is_proved_lost_is_given_up() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -205,7 +208,7 @@ fn a_majority_that_is_proved_lost_is_given_up() {
     assert!(writes(&world).is_none(), "nobody asked for it");
 }
 
-/// What cannot be ordered is refused, with what stands in its way.
+/// An unsafe or inapplicable request is refused with the reason.
 #[test]
 fn an_order_that_would_lose_something_is_refused() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -233,7 +236,8 @@ fn an_order_that_would_lose_something_is_refused() {
     assert_eq!(order(&world, Will::Recover, &others), Err(Refused::NoStore));
 }
 
-/// S3 S14: what a pause has pinned is restored, whatever leads further: of the sealed disks' last entries another archive may hold what nobody agreed to.
+/// S3, S14: the snapshot that the pause pinned is restored even if another has a higher revision, because that one may
+/// hold a sealed disk's uncommitted entries.
 #[test]
 fn a_paused_epoch_is_restored_from_what_was_pinned() {
     let paused = ended(LineageState::Paused, Next::GoOn);
@@ -253,7 +257,8 @@ fn a_paused_epoch_is_restored_from_what_was_pinned() {
     assert_eq!(waits(&world), Some(Reason::ArchiveMissing(pinned.archive)));
 }
 
-/// S3 T4: an epoch that went on where its disks are may have done so without the last entries of one of them: the archive of that disk is no past of it.
+/// S3, T4: an epoch that resumed from its disks may have dropped one disk's last entries, so that disk's final snapshot
+/// is no longer part of its history.
 #[test]
 fn what_was_made_of_a_sealed_disk_counts_while_it_is_named() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -267,7 +272,8 @@ fn what_was_made_of_a_sealed_disk_counts_while_it_is_named() {
     assert_eq!(plan.backup, Some(Action::Archive), "it has nothing newer");
 }
 
-/// A pause is taken back at any time: also before anything was kept, where that cannot be done for want of room or of a store that one node reaches.
+/// A pause can be cancelled at any time, even before the final snapshot, which may be impossible for lack of disk space
+/// or store access.
 #[test]
 fn a_pause_is_taken_back_before_anything_came_of_it() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
@@ -278,7 +284,7 @@ fn a_pause_is_taken_back_before_anything_came_of_it() {
     assert_eq!(members(&next), members(&pausing));
 }
 
-/// Disks that come back at other addresses do not find one another: their epoch goes on from its archive.
+/// Members that return at other addresses cannot find each other, so the epoch is restored from its final snapshot.
 #[test]
 fn disks_that_moved_are_restored() {
     let paused = ended(LineageState::Paused, Next::GoOn);
@@ -296,7 +302,7 @@ fn disks_that_moved_are_restored() {
     assert_eq!(writes(&world).unwrap().state, LineageState::Live, "two of three are at home");
 }
 
-/// S3 S11: disks that are older copies of themselves, or of no use by somebody's word, do not take the place of what was kept of them.
+/// S3, S11: disks that were rolled back or declared lost are not used instead of the final snapshot.
 #[test]
 fn disks_that_went_back_are_restored() {
     let mut paused = ended(LineageState::Paused, Next::GoOn);
@@ -314,7 +320,8 @@ fn disks_that_went_back_are_restored() {
     assert!(writes(&world).is_none(), "one of the two was declared lost");
 }
 
-/// S3 S11: a majority of disks that are all older than what was backed up is none: the store has more than they do, whether they are kept now or were.
+/// S3, S11: a sealed majority does not count if all its disks are behind a backup, whether the epoch is pausing or
+/// already paused.
 #[test]
 fn older_copies_of_all_disks_do_not_outvote_the_store() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
@@ -336,7 +343,8 @@ fn older_copies_of_all_disks_do_not_outvote_the_store() {
     }
 }
 
-/// A pause that some never read is taken back while they serve: the others would wait for their seals for ever.
+/// A resume cancels a pause that some members missed and are still serving through. The sealed ones would otherwise
+/// wait for them forever.
 #[test]
 fn a_pause_that_did_not_reach_everybody_is_taken_back() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
@@ -348,7 +356,8 @@ fn a_pause_that_did_not_reach_everybody_is_taken_back() {
     assert_eq!((next.state, &next.ending, &next.members), (LineageState::Live, &None, &pausing.members));
 }
 
-/// S3 S20: a sealed disk that nobody has read yet may hold the newest: it is waited for, and one that cannot be read is not.
+/// S3, S20: a sealed disk that has not been inspected may have the newest entries, so the final snapshot waits for it.
+/// It does not wait for an unreadable one.
 #[test]
 fn a_sealed_disk_is_read_before_the_epoch_is_kept() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
@@ -362,7 +371,8 @@ fn a_sealed_disk_is_read_before_the_epoch_is_kept() {
     assert_eq!(plan::plan(&world).node, Some(Action::Conserve));
 }
 
-/// S15: a newer archive that nobody can open stands in the way of a choice, and not of what a person has named.
+/// S15: a newer unreadable snapshot blocks the automatic choice of a restore source, but not a snapshot that an
+/// operator named.
 #[test]
 fn what_was_named_is_restored_beside_a_closed_archive() {
     let open = archive(&ended(LineageState::Pausing, Next::GoOn), 70, node(2), true);
@@ -384,7 +394,7 @@ fn what_was_named_is_restored_beside_a_closed_archive() {
     }
 }
 
-/// A hold stops what is automatic. What a person has ordered of the whole cluster is not left half done.
+/// A hold blocks automatic actions, but lets a restore that an operator requested complete.
 #[test]
 fn a_hold_does_not_stop_an_order_half_way() {
     let kept = archive(&ended(LineageState::Paused, Next::Rest), 80, node(2), true);
@@ -400,7 +410,7 @@ fn a_hold_does_not_stop_an_order_half_way() {
     }
 }
 
-/// S3: machines that are started together do not come up together: whoever is first waits for the disks of the others.
+/// S3: machines that are started together boot at different times, so the first waits for the others' disks.
 #[test]
 fn disks_that_come_late_are_waited_for() {
     let paused = ended(LineageState::Paused, Next::GoOn);
@@ -411,13 +421,14 @@ fn disks_that_come_late_are_waited_for() {
     (world.listening_since, world.lineage_since) = (ago(121), ago(121));
     let given_up = writes(&world).unwrap();
     assert!(matches!(given_up.ending.as_ref().unwrap().next, Next::Restore(_)));
-    // From then on disks are given up: whoever comes now does not turn that round.
+    // Disks are retired from this point on, so a late node does not reverse the decision.
     let mut late = sealed(&given_up, 900);
     meet_sealed(&mut late, &given_up, 2, 900);
     assert!(writes(&late).is_none());
 }
 
-/// Without a majority nobody can tell what of a disk was agreed on: but what was archived after a later election was, and the disk's last entries were not.
+/// Without a majority, it is unknown which entries of a disk were committed. A snapshot from a later term holds
+/// committed data, and shows that the disk's last entries were dropped.
 #[test]
 fn a_later_election_outvotes_a_lone_disk() {
     let mut pausing = ended(LineageState::Pausing, Next::GoOn);
@@ -433,7 +444,8 @@ fn a_later_election_outvotes_a_lone_disk() {
     }
 }
 
-/// S13: whoever alone was left to recover a cluster claims again when the first claim gets nowhere: nobody else will come.
+/// S13: the sole survivor of a recovery claims again by itself if its first claim stalls, because no other member will
+/// return.
 #[test]
 fn who_recovers_alone_tries_again_alone() {
     let mut forming = lineage(1, 2, LineageState::Forming, ClaimKind::Restore);
@@ -449,7 +461,7 @@ fn who_recovers_alone_tries_again_alone() {
     assert_eq!(waits(&world), Some(Reason::NodesMissing { present: 1, needed: 2 }));
 }
 
-/// S3: whoever holds a cluster may be about to bring its disks back: nothing ends by itself meanwhile.
+/// S3: an operator who set a hold may be about to reattach the disks, so no recovery or resume starts automatically.
 #[test]
 fn a_hold_keeps_an_epoch_from_ending_by_itself() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -467,7 +479,8 @@ fn a_hold_keeps_an_epoch_from_ending_by_itself() {
     }
 }
 
-/// An order to go on puts the object back that nobody else would: no member runs while its epoch is paused.
+/// A resume request recreates a lost lineage object. Nothing else would, because no member runs while the epoch is
+/// paused.
 #[test]
 fn an_order_to_go_on_puts_a_lost_object_back() {
     let paused = ended(LineageState::Paused, Next::Rest);
@@ -492,7 +505,8 @@ fn an_order_to_go_on_puts_a_lost_object_back() {
     assert!(operator::end(&world, Will::Resume, &[], "me").is_err(), "another cluster keeps its backups there");
 }
 
-/// S1 S3: nor does anybody write the object of an epoch that has lost its majority: it vanished, or the nodes had no store before.
+/// S1, S3: no node writes the lineage object of an epoch that has lost quorum, so a recovery request does. The object
+/// may have been deleted, or the nodes may have had no store before.
 #[test]
 fn an_order_to_recover_puts_a_lost_object_back() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -519,7 +533,7 @@ fn an_order_to_recover_puts_a_lost_object_back() {
     }
 }
 
-/// S16: what is ordered of one cluster never reaches another, whose store this node was given.
+/// S16: a request for one cluster never affects another cluster whose store this node was configured with.
 #[test]
 fn an_order_stays_within_its_cluster() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 const WORLDS: usize = 3_000;
 
-/// Acts that a kind alone does not tell apart.
+/// Returns a label for the action, distinguishing cases that share a `Kind`.
 fn name(action: &Action) -> String {
     match action {
         Action::Remember(state) if state.phase == Phase::Abandoned => "Remember: abandoned".to_owned(),
@@ -24,7 +24,7 @@ fn name(action: &Action) -> String {
     }
 }
 
-/// Every kind of act and every decision, often enough in a thousand worlds to be tested at all.
+/// Every kind of action and every decision must occur often enough for the properties to test it.
 #[test]
 fn every_act_and_every_decision_is_reached() {
     let mut runner = TestRunner::deterministic();

@@ -175,7 +175,7 @@ fn drained_leader_transfers_leadership_and_undo_needs_no_quorum() {
     assert!(layout.drained.is_empty() && layout.pending.is_none());
 }
 
-/// S11: otherwise it would elect itself.
+/// S11: the old single-member disk would otherwise elect itself leader.
 #[test]
 fn disk_from_before_a_growth_must_ask_the_new_members() {
     let mut world = cluster(1, 0);

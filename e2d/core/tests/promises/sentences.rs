@@ -15,7 +15,7 @@ use e2d_core::word::Space;
 use proptest::prelude::*;
 use std::time::Duration;
 
-/// What a programmer's output looks like, and a sentence does not.
+/// Fragments that indicate `Debug` output or a formatting mistake in a message.
 const JUNK: [&str; 14] = [
     "Some(",
     "None",
@@ -59,7 +59,8 @@ proptest! {
     }
 }
 
-/// The number of a reason in the table: whoever adds one is told by the compiler to add its sentence.
+/// Returns a unique index for each reason. The match is exhaustive, so a new reason fails to compile until it is added
+/// to the test.
 fn number(reason: &Reason) -> usize {
     match reason {
         Reason::DataNotSeen => 0,
@@ -151,7 +152,7 @@ fn number(reason: &Reason) -> usize {
 }
 const REASONS: usize = 85;
 
-/// Each reason, and the values that its sentence must name.
+/// Returns each reason, with the values that its message must include.
 #[expect(clippy::too_many_lines, reason = "one entry per reason")]
 fn reasons() -> Vec<(Reason, Vec<String>)> {
     let (member, epoch) = (MemberId(0xabc), Epoch(7));
@@ -310,7 +311,8 @@ fn every_reason_is_a_sentence_with_its_values() {
     assert!(missing.is_empty(), "no sentence for the reasons {missing:?}");
 }
 
-/// Each act but those that carry evidence, which only the plan can make: the property above sees them.
+/// Returns each action, with the values that its message must include. Actions that carry `Evidence` are left to the
+/// property test above, because only the planner can construct them.
 fn acts() -> Vec<(Action, Vec<String>)> {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let claim = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
@@ -408,7 +410,7 @@ fn every_act_is_a_sentence_with_its_values() {
     }
 }
 
-/// A report names the decision before its verdict, and says so when there is nothing to do.
+/// A report puts the decision's name before its verdict, and says so when there is nothing to do.
 #[test]
 fn a_report_names_its_decisions() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);

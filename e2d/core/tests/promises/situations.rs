@@ -16,10 +16,9 @@ use e2d_core::observe::{DataDir, DiskData, ExitCause, Gate, Member, Process, See
 use e2d_core::word::{EtcdWord, Known, KvHash, Log, Progress, StoreWord, Word};
 use std::time::Duration;
 
-/// A situation that happens.
+/// Generates a realistic world for the given cluster size.
 pub(crate) type Situation = fn(&mut Choices<'_>, usize) -> World;
 
-/// Every situation.
 pub(crate) const ALL: &[Situation] = &[
     newborn,
     birth_claimed,
@@ -38,16 +37,16 @@ pub(crate) const ALL: &[Situation] = &[
     unrecorded,
     ended,
 ];
-/// Those in which an epoch may begin.
+/// Situations in which an epoch may start.
 pub(crate) const BEGINNINGS: &[Situation] = &[newborn, all_gone, birth_claimed, restoring];
-/// Those in which the members may change.
+/// Situations in which the membership may change.
 pub(crate) const CHANGES: &[Situation] = &[leading, leading_with_a_learner];
-/// Those in which data may be given up.
+/// Situations in which data may be quarantined.
 pub(crate) const ENDS: &[Situation] = &[leaving, newer_epoch, restoring];
-/// Those in which etcd may start.
+/// Situations in which etcd may start.
 pub(crate) const STARTS: &[Situation] = &[birth_live, restoring, restarting, newer_epoch];
 
-/// Grows a world from numbers: one of these situations, and what contradicts it.
+/// Generates a world from random numbers: one of `situations`, followed by mutations that may contradict it.
 pub(crate) fn grow(situations: &[Situation], numbers: &[u16]) -> World {
     let choices = &mut Choices::new(numbers);
     let size = choices.one_of(&[3, 3, 3, 1, 5]);
@@ -124,7 +123,7 @@ fn restoring(choices: &mut Choices<'_>, size: usize) -> World {
     let state = if choices.chance(30) { LineageState::Live } else { LineageState::Forming };
     let mut lineage = lineage(size, 2, state, ClaimKind::Restore);
     if choices.chance(50) {
-        // It comes when the others serve already.
+        // This node arrives after the others are already serving.
         lineage.members.iter_mut().filter(|member| member.node == Some(node(1))).for_each(|late| late.started = false);
     }
     let mut world = settled(&lineage, Phase::Founding);
@@ -152,7 +151,7 @@ fn restoring(choices: &mut Choices<'_>, size: usize) -> World {
         (world.state.start, world.raised) = (4, Some(4));
         let mut interview = interview(choices, &lineage, size);
         if world.data == Some(DataDir::Empty) {
-            // It has not run yet.
+            // This node's etcd has not run yet.
             interview.answers.values_mut().for_each(|told| told.heard = None);
         }
         world.interview = Some(interview);
@@ -169,7 +168,7 @@ fn restoring(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// Somebody has ordered an end, and so many have sealed their disks.
+/// A pause, restore or recovery has been requested, and some members have sealed their disks.
 fn ended(choices: &mut Choices<'_>, size: usize) -> World {
     let state = choices.one_of(&[LineageState::Pausing, LineageState::Paused]);
     let mut lineage = lineage(size, 1, state, ClaimKind::Birth);
@@ -207,7 +206,7 @@ fn ended(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// A leader, and one or two of the others in trouble.
+/// A leader with up to two failing members.
 fn leading(choices: &mut Choices<'_>, size: usize) -> World {
     let epoch = 1 + choices.pick(2) as u64;
     let lineage = lineage(size, epoch, LineageState::Live, ClaimKind::Birth);
@@ -216,7 +215,7 @@ fn leading(choices: &mut Choices<'_>, size: usize) -> World {
         world.archived = None;
     }
     if choices.chance(35) {
-        // Somebody's data went bad, or had, and etcd has noticed.
+        // A member's data has diverged, now or earlier, and etcd may have raised its CORRUPT alarm.
         let stray = lineage.founder_member(&founder(1 + choices.pick(size)));
         world.etcd.accord.strays.extend(choices.chance(70).then_some(stray));
         let accord = &mut world.etcd.accord;
@@ -257,7 +256,7 @@ fn leading(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// A leader whose cluster has an empty seat, and who fills it.
+/// A leader with a vacant member slot, and the node that is joining to fill it.
 fn leading_with_a_learner(choices: &mut Choices<'_>, size: usize) -> World {
     let mut lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&lineage);
@@ -290,7 +289,7 @@ fn leading_with_a_learner(choices: &mut Choices<'_>, size: usize) -> World {
         }
     }
     if choices.chance(20) {
-        // There are to be more, and another is here.
+        // The cluster size has been raised, and a spare is available.
         world.policy.size += 2;
         let known = Some(known(&lineage));
         meet(&mut world, size + 1, Word { known, ..word(size + 1, node(size + 1)) }, choices.age());
@@ -315,7 +314,7 @@ fn leading_with_a_learner(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// A member with its data, before or during its interview.
+/// A member with its data, before or during its startup check.
 fn restarting(choices: &mut Choices<'_>, size: usize) -> World {
     let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = settled(&lineage, choices.one_of(&[Phase::Member, Phase::Member, Phase::Founding, Phase::Joining]));
@@ -336,7 +335,7 @@ fn restarting(choices: &mut Choices<'_>, size: usize) -> World {
     if choices.chance(20) {
         world.data = Some(DataDir::Unreadable("a torn record".to_owned()));
     }
-    // Nobody is asked before the count of starts is raised.
+    // The startup check begins only after the start counter is incremented.
     if choices.chance(80) {
         world.raised = Some(4);
         world.interview = choices.chance(80).then(|| interview(choices, &lineage, size));
@@ -347,7 +346,7 @@ fn restarting(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// What the others have answered to start 4, or still to the one before.
+/// Returns the peers' replies to the startup check for start 4, or outdated ones for start 3.
 fn interview(choices: &mut Choices<'_>, lineage: &Lineage, size: usize) -> Interview {
     let start = choices.one_of(&[4, 4, 4, 4, 3]);
     let (since, grown) = (NOW - choices.age(), NOW - choices.age());
@@ -382,7 +381,7 @@ fn testimony(choices: &mut Choices<'_>, lineage: &Lineage) -> Testimony {
     told
 }
 
-/// An empty node beside a cluster that lives.
+/// An empty node next to a running cluster.
 fn joining(choices: &mut Choices<'_>, size: usize) -> World {
     let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = quiet(size, true);
@@ -406,7 +405,7 @@ fn joining(choices: &mut Choices<'_>, size: usize) -> World {
             let mut asked = interview(choices, &lineage, size + 1);
             asked.start = 1;
             for told in asked.answers.values_mut() {
-                // Nobody heard of it before, but for those who did.
+                // Most peers have never heard from this node before.
                 told.heard = told.heard.filter(|_| choices.chance(20));
                 told.start = 1;
             }
@@ -424,7 +423,7 @@ fn all_gone(choices: &mut Choices<'_>, size: usize) -> World {
     world.identity = world.identity.map(|identity| Identity { node: node(41), former: vec![node(1)], ..identity });
     world.recall.lineage = Some(lineage.clone());
     let revisions = (20..).take(choices.pick(3));
-    // The first was verified.
+    // The first snapshot is always verified.
     let read_back = |revision, choices: &mut Choices<'_>| revision == 20 || !choices.chance(30);
     let archives =
         revisions.map(|revision| archive(&lineage, revision, node(1), read_back(revision, choices))).collect();
@@ -444,12 +443,12 @@ fn all_gone(choices: &mut Choices<'_>, size: usize) -> World {
         }
     }
     match choices.pick(8) {
-        // A disk of the epoch that nobody knew of, at a machine of its own.
+        // A node that is not in the stored member list has data of the epoch, on a separate machine.
         0 => {
             let (name, peer_url) = (name(node(9)), url(9));
             meet(&mut world, 9, Word { name, peer_url, ..member_word(&lineage, 2) }, choices.age());
         }
-        // A machine that has not spoken yet.
+        // A node that has not gossiped its state yet.
         1 => {
             meet(&mut world, 9, word(9, node(9)), choices.age());
             world.peers.values_mut().filter(|peer| peer.addr == addr(9)).for_each(|peer| peer.word = None);
@@ -459,7 +458,7 @@ fn all_gone(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// A disk of an epoch that was followed by another.
+/// A node whose epoch has been superseded.
 fn newer_epoch(choices: &mut Choices<'_>, size: usize) -> World {
     let old = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let state = choices.one_of(&[LineageState::Forming, LineageState::Live]);
@@ -475,7 +474,7 @@ fn newer_epoch(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// A disk that gave its identity up, or is about to.
+/// A node that has retired its ID, or is about to.
 fn leaving(choices: &mut Choices<'_>, size: usize) -> World {
     let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&lineage);
@@ -496,7 +495,7 @@ fn leaving(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// etcd's data without a record of ours.
+/// A node with etcd data but no lineage, which e2d has yet to adopt.
 fn unrecorded(choices: &mut Choices<'_>, size: usize) -> World {
     let lineage = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&lineage);

@@ -15,7 +15,7 @@ use e2d_core::word::{EtcdWord, Word};
 use proptest::prelude::*;
 use std::time::Duration;
 
-/// What would be started now.
+/// Returns the etcd start that the node plans, if any.
 pub(crate) fn launch(world: &World) -> Option<Launch> {
     match plan::plan(world).node {
         Some(Action::Start(launch)) => Some(*launch),
@@ -23,7 +23,7 @@ pub(crate) fn launch(world: &World) -> Option<Launch> {
     }
 }
 
-/// Every epoch of a lineage that this node could know by now.
+/// Returns every epoch of a lineage that this node has seen, from any source.
 fn epochs_known(world: &World, lineage: e2d_core::id::LineageId) -> Vec<Epoch> {
     let copies = world.recall.lineage.iter().chain(world.copies.values()).chain(world.stored().map(|(copy, _)| copy));
     let answers = world.interview.iter().flat_map(|interview| {
@@ -43,14 +43,14 @@ proptest! {
         let Some(Launch { place, .. }) = launch(world) else { return Ok(()) };
         let fresh = world.promised == Some(place.claim) || world.state.phase == Phase::Joining;
         let newer = epochs_known(world, place.lineage).into_iter().find(|epoch| *epoch > place.epoch);
-        // Who founds or joins just now rests on the newest copy that is written down; who restarts asks as well.
+        // An initial or joining member relies on its saved lineage object. A restarting member also queries its peers.
         let written = world.lineage().is_some_and(|copy| copy.lineage == place.lineage && copy.epoch > place.epoch);
         prop_assert!(!written, "it starts in epoch {} and has written down a later one", place.epoch);
         prop_assert!(fresh || newer.is_none(), "it starts in epoch {} and epoch {newer:?} is known", place.epoch);
     }
 
-    /// S11: a disk speaks only after its fellows were asked, and none knew better; but for a founder's first start, before
-    /// which nobody ran.
+    /// S11: etcd starts only after a startup check without objection. The exception is an initial member's first start,
+    /// before which no member has run.
     #[test]
     fn a_disk_starts_after_a_clear_interview_alone(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
@@ -74,7 +74,7 @@ proptest! {
         prop_assert_eq!(finding, Finding::Clear);
     }
 
-    /// The start is on the disk before it happens, and what was noted is what is started.
+    /// A start is persisted before it happens, and matches what was persisted.
     #[test]
     fn a_start_is_noted_before_it_happens(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
@@ -87,7 +87,8 @@ proptest! {
         prop_assert!(world.state.phase != Phase::Abandoned && world.state.phase != Phase::Sealed);
     }
 
-    /// S7, S8: a founder of a restore starts on restored data or not at all, and gated until the epoch is live.
+    /// S7, S8: an initial member of a restore starts only on restored data, and stays closed to clients until the epoch
+    /// is live.
     #[test]
     fn a_founder_of_a_restore_never_starts_empty(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
@@ -97,14 +98,14 @@ proptest! {
             prop_assert!(matches!(world.data, Some(DataDir::Member(_))));
             prop_assert!(launch.gate == Gate::Gated || lineage.state == LineageState::Live);
         }
-        // Without a store a lineage is born live: a forming one beside data is a past that no disk has.
+        // Without a store, a lineage is live from the start, so a forming one with local data cannot occur.
         let may_form = world.policy.has_store || world.data == Some(DataDir::Empty);
         if founds && lineage.claim.kind == ClaimKind::Birth && may_form {
             prop_assert_ne!(lineage.state, LineageState::Forming, "a birth starts nobody before it is live");
         }
     }
 
-    /// S1, S8: a disk is marked as open to clients only under an epoch that is live.
+    /// S1, S8: a disk is marked as open to clients only in a live epoch.
     #[test]
     fn a_forming_epoch_opens_to_nobody(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
@@ -114,7 +115,7 @@ proptest! {
         }
     }
 
-    /// S6, S7: an archive is unpacked into an empty directory, and only the one that the claim names.
+    /// S6, S7: only the snapshot that the claim names is restored, and only into an empty directory.
     #[test]
     fn a_restore_fills_an_empty_directory(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
@@ -126,8 +127,8 @@ proptest! {
     }
 }
 
-/// S7, S13: a founder that comes late to a restore whose members are all gone since gives its promise up, with what it
-/// restored: it never ran, and must not keep the next restore waiting.
+/// S7, S13: an initial member that arrives after all other members of its restore are gone retires its ID and its
+/// restored data. It never ran, and must not block the next restore.
 #[test]
 fn a_late_founder_whose_fellows_are_gone_is_free_again() {
     let mut lineage = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
@@ -149,7 +150,7 @@ fn a_late_founder_whose_fellows_are_gone_is_free_again() {
     assert!(!gives_up(&[2, 3], true, restored()), "it may have spoken");
 }
 
-/// S11: data lost under a promise costs the identity; an etcd that wrote nothing costs nothing.
+/// S11: an initial member whose data is lost retires its node ID, unless its etcd never wrote anything.
 #[test]
 fn a_founder_whose_data_is_missing_gives_its_identity_up() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -165,7 +166,7 @@ fn a_founder_whose_data_is_missing_gives_its_identity_up() {
     assert!(gives_up(&world), "it was for another claim");
 }
 
-/// S16: data of another cluster than the one on record is not started on, by a founder no more than by a member.
+/// S16: etcd is not started on data whose cluster ID differs from the persisted one, in any phase.
 #[test]
 fn data_of_another_cluster_is_refused() {
     for phase in [Phase::Founding, Phase::Joining, Phase::Member] {
@@ -179,7 +180,7 @@ fn data_of_another_cluster_is_refused() {
     }
 }
 
-/// S6, S22: an etcd that died of data of a newer one is not started again, a founder's no more than a member's.
+/// S6, S22: an etcd that exited because its data is from a newer version is not restarted, in any phase.
 #[test]
 fn an_etcd_that_refused_its_data_is_not_tried_again() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -195,8 +196,8 @@ fn an_etcd_that_refused_its_data_is_not_tried_again() {
     }
 }
 
-/// S3, S17: a cluster of plain etcd that was taken over has names in its list of members, which say nothing about the
-/// machine that this is; a disk that last ran elsewhere is known by its own note of that.
+/// S3, S17: an adopted cluster may list its members by hostname, which does not show whether this disk has moved. A
+/// move is detected from the peer URL that the disk has saved.
 #[test]
 fn a_name_in_the_list_is_no_other_machine() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -219,8 +220,8 @@ fn a_name_in_the_list_is_no_other_machine() {
     assert!(waits(&world) || plan::plan(&world).report.to_string().contains("10.0.0.99"));
 }
 
-/// S13: without a store, a spare machine that remembers a cluster whose disks are all gone takes up the one that was
-/// born after it, and no other.
+/// S13: without a store, a spare that remembers a cluster whose members are all gone switches to the cluster
+/// bootstrapped after it, and to no other.
 #[test]
 fn a_lineage_that_ended_without_a_store_makes_room() {
     let dead = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -250,7 +251,7 @@ fn a_lineage_that_ended_without_a_store_makes_room() {
     assert_eq!(learns(&world), None, "nobody serves it");
 }
 
-/// S20: a node with something to settle about itself changes nothing for the others.
+/// S20: a node that is unsure of its own state makes no membership change.
 #[test]
 fn a_leader_that_cannot_see_its_own_disk_changes_no_member() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -271,7 +272,7 @@ fn a_leader_that_cannot_see_its_own_disk_changes_no_member() {
     assert_eq!((plan.members, plan.report.lines.len()), (None, 0), "its disk does not say that it is a member");
 }
 
-/// S16: an older epoch's disk stops when a newer one is known, and is given up when that is live.
+/// S16: a member of an older epoch stops etcd once it knows a newer one, and quarantines its data once that is live.
 #[test]
 fn a_newer_epoch_fences_an_older_disk() {
     let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -293,8 +294,8 @@ fn a_newer_epoch_fences_an_older_disk() {
     assert!(evidence.because().contains("epoch 2 is live"), "{evidence}");
 }
 
-/// S22: nothing is started on the data of a newer etcd, and nothing of it is touched; an etcd that runs on it already is
-/// left alone.
+/// S22: etcd is not started on data from a newer etcd version, and the data is not touched. An etcd that already runs
+/// on it keeps running.
 #[test]
 fn data_of_a_newer_etcd_starts_nothing() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -309,8 +310,8 @@ fn data_of_a_newer_etcd_starts_nothing() {
     ));
 }
 
-/// S4, S11: a machine image was copied with a disk that held nothing yet. The copy takes an id of its own and does not
-/// tell that the first one is gone: its original may be a member by now, of a lineage that the copy knows nothing of.
+/// S4, S11: a machine image was cloned while its disk was still empty. The copy takes a new node ID, but does not
+/// report the old one as retired: the original may by now be a member of a lineage that the copy does not know.
 #[test]
 fn a_copy_of_an_empty_disk_does_not_speak_for_its_original() {
     let mut copy = worlds::quiet(3, true);
@@ -323,8 +324,8 @@ fn a_copy_of_an_empty_disk_does_not_speak_for_its_original() {
     assert_eq!(fresh.former, [], "it would be a proof that the original is dead");
 }
 
-/// S11: a disk that was copied before e2d ran on it is one member under two identities. Beside one in sight nothing is started;
-/// of two that run whoever is away from where etcd's list has the member stops.
+/// S11: a disk that was copied before e2d ran on it is one member under two node IDs. Neither starts etcd while it sees
+/// the other. If both already run, the one that is not at the member's listed address stops.
 #[test]
 fn one_member_on_two_machines_does_not_speak_twice() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -350,8 +351,8 @@ fn one_member_on_two_machines_does_not_speak_twice() {
     }
 }
 
-/// S13: a member that met its clone was frozen, and was removed meanwhile. Neither the clone nor the member has a place
-/// any more, so it gives its identity up as soon as somebody who serves was asked, and does not wait for ever.
+/// S13: a member that has seen its clone was frozen, and removed meanwhile. Neither is a member any more, so it retires
+/// its node ID as soon as a serving peer answers, instead of waiting forever.
 #[test]
 fn a_removed_member_that_once_met_its_clone_gives_its_identity_up() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -361,7 +362,8 @@ fn a_removed_member_that_once_met_its_clone_gives_its_identity_up() {
     world.recall.members.clear();
     let known = world.recall.lineage.as_mut().unwrap();
     known.claim.founders.retain(|founder| founder.node != node(1));
-    // Adopted, and its name not published yet: it is listed by its id alone, and where it belongs nobody wrote down.
+    // The member was adopted and has not published its name, so it is listed only by member ID, and no address was
+    // saved for its disk.
     let own = world.state.place.unwrap().member;
     known.members.iter_mut().filter(|member| member.member == own).for_each(|member| member.node = None);
     world.interview = None;
@@ -391,8 +393,8 @@ fn a_removed_member_that_once_met_its_clone_gives_its_identity_up() {
     );
 }
 
-/// T6: etcd compares its data with the others' before it serves, and waits for each that it asks: only beside members that
-/// serve, for those that all start at one moment would wait for each other.
+/// T6: etcd's initial corruption check waits for each peer that it queries. It is enabled only if other members serve,
+/// because members that start together would wait for each other.
 #[test]
 fn members_that_start_together_do_not_wait_for_each_other() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -416,8 +418,9 @@ fn members_that_start_together_do_not_wait_for_each_other() {
     assert!(!compares(EtcdWord::Stopped));
 }
 
-/// S4 T6: the founders of a restore open to clients together while nobody is served, and the leader does not hand over to one
-/// that is about to stop. As soon as somebody serves, the leader waits for whoever else opens.
+/// S4, T6: while no client is served, the initial members of a restore restart together to open, and leadership is not
+/// transferred to one that is about to stop. Once a member serves clients, the leader waits for any other that is
+/// opening.
 #[test]
 fn founders_open_together_until_somebody_is_served() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Restore);
@@ -441,7 +444,7 @@ fn founders_open_together_until_somebody_is_served() {
     assert!(decide([EtcdWord::Open, EtcdWord::Open], true).0);
 }
 
-/// S4, S20: a founder that is not heard may serve by now, so that the others stop one after the other.
+/// S4, S20: an unreachable initial member may already be serving clients, so the others restart one at a time.
 #[test]
 fn who_is_not_heard_lets_no_majority_stop() {
     let mut five = lineage(5, 1, LineageState::Live, ClaimKind::Restore);

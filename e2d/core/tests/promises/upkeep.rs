@@ -22,10 +22,10 @@ const MB: u64 = 1_000_000;
 const HOLES: Space = Space { file_bytes: 900 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
 /// The file has reached its quota, and most of it is free.
 const OVER: Space = Space { file_bytes: 8_000 * MB, used_bytes: 200 * MB, quota_bytes: 8_000 * MB };
-/// What is in use alone has reached the quota.
+/// The data in use has itself reached the quota.
 const USED_UP: Space = Space { file_bytes: 8_000 * MB, used_bytes: 7_990 * MB, quota_bytes: 8_000 * MB };
 
-/// A cluster that is well, but for its databases.
+/// Generates a cluster that is healthy except for fragmented or full databases.
 pub(crate) fn crowded(choices: &mut Choices<'_>, size: usize) -> World {
     let mut world = cluster(size);
     let common = choices.one_of(&[HOLES, OVER, USED_UP]);
@@ -56,7 +56,7 @@ pub(crate) fn crowded(choices: &mut Choices<'_>, size: usize) -> World {
     world
 }
 
-/// A leader of `size` voters that are all well.
+/// Returns the leader of `size` healthy voters.
 fn cluster(size: usize) -> World {
     worlds::leader(&lineage(size, 1, LineageState::Live, ClaimKind::Birth))
 }
@@ -65,7 +65,7 @@ fn member(world: &World, n: usize) -> MemberId {
     world.lineage().unwrap().founder_member(&founder(n))
 }
 
-/// The database of machine `n` is so large.
+/// Sets the database size of node `n`.
 fn tell(world: &mut World, n: usize, space: Space) {
     if n == 1 {
         world.etcd.space = Some(Seen { value: space, at: NOW });
@@ -78,7 +78,7 @@ fn all(world: &mut World, space: Space) {
     (1..=world.policy.size).for_each(|n| tell(world, n, space));
 }
 
-/// What the plan does about the members next, or waits for; then it is done, and some seconds go by.
+/// Applies the next planned maintenance action, advances time by a few seconds, and returns the first verdict.
 fn step(world: &mut World) -> Verdict {
     let plan = plan::plan(world);
     match &plan.members {
@@ -97,7 +97,7 @@ fn step(world: &mut World) -> Verdict {
     plan.report.lines.into_iter().next().map_or(Verdict::Idle, |line| line.verdict)
 }
 
-/// Time goes by, and all answer as before.
+/// Advances time and refreshes etcd's observations without changing their values.
 fn pass(world: &mut World, time: Duration) {
     world.now = world.now + time;
     let (now, etcd) = (world.now, &mut world.etcd);
@@ -115,7 +115,7 @@ fn defragments(verdict: &Verdict) -> Option<(MemberId, Option<MemberId>)> {
     }
 }
 
-/// S4: the followers first, the leader last, and only when somebody else leads; then none again.
+/// S4: each member is defragmented once: the followers first, then the leader after it has transferred leadership.
 #[test]
 fn one_member_after_the_other_and_the_leader_last() {
     let mut world = cluster(3);
@@ -147,7 +147,7 @@ fn what_gains_little_is_left() {
     }
     world.policy.defrag_gain_bytes = 0;
     assert_eq!(defrag::consider(&world), Verdict::Idle, "by order alone");
-    // Nobody stands in for a single node.
+    // A single node has no other member to serve while it is defragmented.
     let mut alone = cluster(1);
     all(&mut alone, HOLES);
     assert_eq!(defrag::consider(&alone), Verdict::Idle);
@@ -156,7 +156,8 @@ fn what_gains_little_is_left() {
     assert_eq!(defragments(&defrag::consider(&alone)), Some((member(&alone, 1), None)));
 }
 
-/// S21: a slow one is no reason to go on, and it is said; a quiet minute and a person's order are.
+/// S21: a slow defragmentation postpones the remaining ones, and this is reported. They continue after a minute without
+/// writes, or on an operator's request.
 #[test]
 fn after_a_slow_one_the_others_are_left() {
     let mut world = cluster(3);
@@ -171,7 +172,8 @@ fn after_a_slow_one_the_others_are_left() {
     assert_eq!(defragments(&defrag::consider(&world)), Some((next, None)));
 }
 
-/// S4 S5 S21: what is in the way is named, and an order is refused for the same reason.
+/// S4, S5, S21: whatever blocks a defragmentation is reported, and an operator's request is refused for the same
+/// reason.
 #[test]
 fn what_is_in_the_way_is_named() {
     type Trouble = fn(&mut World, MemberId);
@@ -200,14 +202,14 @@ fn what_is_in_the_way_is_named() {
         assert!(reason.to_string().contains(said), "{reason} does not say that it {said}");
         assert_eq!(operator::defragment(&world, next), Err(Refused::Unsafe(reason)));
     }
-    // Somebody who was taken out leads by an old list: the one member that is left there is not its own.
+    // A removed node still leads according to a stale member list, whose only member is another node.
     let mut world = cluster(3);
     let other = member(&world, 2);
     world.etcd.members.as_mut().unwrap().value.retain(|listed| listed.id == other);
     world.peers.clear();
     let refused = operator::defragment(&world, other).unwrap_err();
     assert!(refused.to_string().contains("has not reported its state"), "{refused}");
-    // It would answer nothing until its archive is stored.
+    // The member would not answer until its snapshot is uploaded.
     let mut world = cluster(3);
     world.upkeep.archives = true;
     let refused = operator::defragment(&world, member(&world, 1)).unwrap_err();
@@ -215,7 +217,7 @@ fn what_is_in_the_way_is_named() {
     assert!(operator::defragment(&world, member(&world, 2)).is_ok(), "another member is");
 }
 
-/// Out of space: history goes, then the holes, then the alarm of those that are well below their quota, and no other.
+/// NOSPACE recovery compacts, defragments, and then disarms the alarm only for members that are well below their quota.
 #[test]
 fn an_etcd_out_of_space_takes_writes_again() {
     let mut world = cluster(3);
@@ -230,12 +232,12 @@ fn an_etcd_out_of_space_takes_writes_again() {
     full.sort_unstable();
     assert_eq!(step(&mut world), Verdict::Act(Action::LiftAlarm { members: full }));
     assert_eq!(step(&mut world), Verdict::Idle);
-    // A look from before it shows the alarm still.
+    // A poll that began before the alarm was disarmed still shows it.
     world.see_full([gone].into(), world.now - Duration::from_secs(9));
     assert!(world.etcd.full.is_empty());
 }
 
-/// What the record of changes has not stored yet is kept at first, and goes when it is what fills the quota.
+/// History that is not yet in the deltas is kept at first, and compacted only if the quota is still exceeded.
 #[test]
 fn history_is_kept_for_the_record_at_first() {
     let mut world = cluster(3);
@@ -249,13 +251,13 @@ fn history_is_kept_for_the_record_at_first() {
     (0..3).for_each(|_| assert!(defragments(&step(&mut world)).is_some()));
     let Verdict::Wait(reason) = step(&mut world) else { panic!("nothing is left to be done") };
     assert!(matches!(reason, Reason::QuotaUsedUp { .. }), "{reason}");
-    // Somebody deletes.
+    // A client deletes keys.
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_001);
     pass(&mut world, Duration::from_mins(1));
     assert_eq!(step(&mut world), Verdict::Act(Action::Compact { to: Revision(50_001) }));
 }
 
-/// Somebody raised the quota: nothing else is in the way.
+/// After an operator raises the quota, only the alarm still blocks writes.
 #[test]
 fn an_alarm_without_a_cause_is_taken_back() {
     let mut world = cluster(3);
@@ -270,8 +272,8 @@ const CROWDED: &[Situation] = &[crowded];
 proptest! {
     #![proptest_config(cases(3_000))]
 
-    /// S4 S5: in no world is a member defragmented, by itself or by order, while another is away, catches up, or was started a moment ago; and never if
-    /// the others could not commit. No alarm is taken back of a member near its quota.
+    /// S4, S5: no member is defragmented, automatically or on request, while another is down, catching up or just
+    /// started, or if the others lack quorum. No alarm is disarmed for a member near its quota.
     #[test]
     fn a_member_stalls_only_where_all_others_serve(scene in scenes_of(CROWDED), nth in 0usize..5) {
         let Scene(world) = &scene;

@@ -16,7 +16,7 @@ fn vow(round: u64, nodes: &[usize]) -> Vow {
     Vow { round, founders: nodes.iter().map(|n| node(*n)).collect() }
 }
 
-/// What a proposal founds, as its founders write it down.
+/// Returns the lineage object that a proposal's initial members create.
 fn born(vow: &Vow) -> Lineage {
     let any = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let (id, nonce) = vow.founds();
@@ -33,7 +33,7 @@ fn born(vow: &Vow) -> Lineage {
     Lineage { members: members.collect(), ..unborn.clone() }
 }
 
-/// The `n`-th machine, empty, that made these vows and sees these empty others with their last vows.
+/// Returns empty node `n`, which has cast `votes` and sees the empty `others` with their last votes.
 fn disk(n: usize, vows: &[Vow], others: &[(usize, Option<Vow>)]) -> World {
     let mut world = worlds::quiet(3, false);
     world.identity.as_mut().unwrap().node = node(n);
@@ -54,8 +54,8 @@ fn noted(world: &World) -> Option<State> {
     }
 }
 
-/// S1: a disk that vowed to found B founds no A, however often it vowed to that before and whoever tells it that A lives:
-/// A's founders and B's could both have a majority with it.
+/// S1: a node that has voted for proposal B never bootstraps an earlier proposal A, even if it voted for A and is told
+/// that A is live. It could otherwise complete a majority of both.
 #[test]
 fn who_vowed_to_others_since_founds_nothing_earlier() {
     let (first, second) = (vow(1, &[1, 2, 3]), vow(2, &[2, 3, 4]));
@@ -72,7 +72,7 @@ fn who_vowed_to_others_since_founds_nothing_earlier() {
     assert!(report.contains(&Reason::VowedToOthers.to_string()), "{report}");
 }
 
-/// S1: of two births that it hears of, a disk takes up the one that its last vow founds.
+/// S1: a node that hears of two bootstraps adopts the one that matches its last vote.
 #[test]
 fn a_disk_belongs_to_its_last_vow() {
     let (first, second) = (vow(1, &[1, 2, 3]), vow(2, &[2, 3, 4]));
@@ -90,7 +90,8 @@ fn a_disk_belongs_to_its_last_vow() {
     assert_eq!(learns(Some(&first)), Some(born(&second)));
 }
 
-/// S13: an early vow to disks that are all here is followed, not overruled by a lower set that its maker may not follow.
+/// S13: nodes support an existing vote whose nodes are all reachable, instead of proposing a lower set that its voter
+/// may not switch to.
 #[test]
 fn a_vow_whose_disks_are_all_here_is_followed() {
     let early = vow(1, &[3, 4, 5]);
@@ -102,14 +103,14 @@ fn a_vow_whose_disks_are_all_here_is_followed() {
     assert!(report.contains(&Reason::FoundersMissing(vec![node(4), node(5)]).to_string()), "{report}");
 }
 
-/// S13: two vows that share one disk of three rule each other out. Whichever of them can be kept is; else one that shares
-/// two disks with each is looked for.
+/// S13: two votes that share only one node of three exclude each other. One of them is completed if possible; otherwise
+/// a set that shares two nodes with each is proposed.
 #[test]
 fn vows_that_rule_each_other_out_are_bridged() {
     let (low, high) = (vow(1, &[1, 2, 3]), vow(1, &[3, 4, 5]));
     let own = std::slice::from_ref(&low);
     let report = |world: &World| plan::plan(world).report.to_string();
-    // 1 and 2 wait for 3, which may not follow them; 4 and 5 have vowed nothing.
+    // Nodes 1 and 2 wait for node 3, which may not switch to their proposal. Nodes 4 and 5 have not voted.
     let kept = disk(1, own, &[(2, Some(low.clone())), (3, Some(high.clone())), (4, None), (5, None)]);
     assert_eq!(report(&kept), format!("vows: waiting (WaitingForPeer): {}", Reason::AnothersTurn(node(3))));
     let proposed = |others: &[(usize, Option<Vow>)]| noted(&disk(1, own, others)).unwrap().vows.pop().unwrap();
@@ -120,8 +121,8 @@ fn vows_that_rule_each_other_out_are_bridged() {
     assert_eq!(report(&none), format!("vows: waiting (BootstrapConflict): {}", Reason::VowsConflict));
 }
 
-/// S13: a founder that never ran, of whose fellows none can found with it any more, is free again: its promise is worth
-/// nothing, and it holds nothing.
+/// S13: an initial member that never ran retires its ID once none of the others can bootstrap with it. It has no data,
+/// and its proposal can no longer succeed.
 #[test]
 fn the_last_founder_that_never_ran_is_free_again() {
     let vowed = vow(1, &[1, 2, 3]);
@@ -139,7 +140,7 @@ fn the_last_founder_that_never_ran_is_free_again() {
     world.state.ran = true;
     world.launched = Some(vowed.founds().1);
     assert!(!gives_up(&world), "it may have spoken");
-    // Alone there is nobody to lose.
+    // A single-node cluster has no other member to lose.
     let single = Vow { round: 1, founders: [node(1)].into() };
     let mut alone = worlds::quiet(1, false);
     (alone.recall.lineage, alone.state.vows) = (Some(born(&single)), vec![single]);
@@ -147,7 +148,7 @@ fn the_last_founder_that_never_ran_is_free_again() {
     assert!(!gives_up(&alone), "{}", plan::plan(&alone).report);
 }
 
-/// S22: the vows of a disk do not grow for ever: one to the same disks replaces the earlier.
+/// S22: a node's list of votes stays bounded, because a vote for the same set replaces the earlier one.
 #[test]
 fn a_vow_to_the_same_disks_replaces_the_earlier() {
     let (old, other) = (vow(4, &[1, 2, 3]), vow(5, &[1, 2, 4]));

@@ -13,20 +13,20 @@ use e2d_core::word::{EtcdWord, Invitation, Known, Progress, Space, StoreWord, Wo
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Now, in every world.
+/// The current time in every fixture.
 pub(crate) const NOW: Moment = Moment(100_000_000_000);
-/// The lineage of every world.
+/// The lineage ID of every fixture.
 pub(crate) const LINEAGE: LineageId = LineageId(0xa11ce);
 
-/// A database that needs nothing.
+/// A database that needs no maintenance.
 pub(crate) const SMALL: Space = Space { file_bytes: 90_000_000, used_bytes: 80_000_000, quota_bytes: 8_000_000_000 };
 
-/// A moment so many seconds ago.
+/// Returns the moment `seconds` before `NOW`.
 pub(crate) fn ago(seconds: u64) -> Moment {
     NOW - Duration::from_secs(seconds)
 }
 
-/// The disk of the n-th machine, or its successor's.
+/// Returns node ID `n`. By convention, node `n` runs on machine `n`, and node `n + 40` replaces it there.
 pub(crate) fn node(n: usize) -> NodeId {
     NodeId(0x1000 + n as u64)
 }
@@ -43,7 +43,7 @@ pub(crate) fn name(node: NodeId) -> String {
     format!("host-{node}")
 }
 
-/// What the machine `n` tells of itself, standing on the disk `node`, with nothing on it.
+/// Returns the gossiped state of an empty node with ID `node` on machine `n`.
 pub(crate) fn word(n: usize, node: NodeId) -> Word {
     Word {
         name: name(node),
@@ -59,7 +59,7 @@ pub(crate) fn founder(n: usize) -> Founder {
     Founder { node: node(n), name: name(node(n)), peer_url: url(n) }
 }
 
-/// A lineage of so many founders, machines 1 and up.
+/// Returns a lineage object with `size` initial members, on machines 1 and up.
 pub(crate) fn lineage(size: usize, epoch: u64, state: LineageState, kind: ClaimKind) -> Lineage {
     let source = Source {
         archive: ArchiveId(Digest([7; 32])),
@@ -109,7 +109,7 @@ fn recorded(lineage: &Lineage, n: usize) -> Recorded {
     }
 }
 
-/// The place of machine `n` among the founders.
+/// Returns the cluster and member IDs of initial member `n`.
 pub(crate) fn place(lineage: &Lineage, n: usize) -> Place {
     Place {
         lineage: lineage.lineage,
@@ -121,7 +121,7 @@ pub(crate) fn place(lineage: &Lineage, n: usize) -> Place {
     }
 }
 
-/// What the machine `n` tells as a member.
+/// Returns the gossiped state of healthy member `n`.
 pub(crate) fn member_word(lineage: &Lineage, n: usize) -> Word {
     Word {
         phase: Phase::Member,
@@ -141,7 +141,7 @@ pub(crate) fn known(lineage: &Lineage) -> Known {
     Known { lineage: lineage.lineage, epoch: lineage.epoch, seq: lineage.seq, state: lineage.state }
 }
 
-/// The disk of machine `n` as etcd left it.
+/// Returns the data directory of a member whose etcd has run.
 pub(crate) fn disk(place: &Place) -> DataDir {
     DataDir::Member(DiskData {
         cluster: place.cluster,
@@ -171,7 +171,7 @@ pub(crate) fn archive(lineage: &Lineage, revision: i64, node: NodeId, verified: 
     }
 }
 
-/// Gossip holds the machine `n` alive and has its word.
+/// Adds a live peer on machine `n`, whose gossiped state has been unchanged for `steady`.
 pub(crate) fn meet(world: &mut World, n: usize, told: Word, steady: Duration) {
     let node = told.name.rsplit_once('-').and_then(|(_, id)| id.parse().ok()).unwrap_or(node(n));
     let peer = Peer {
@@ -192,7 +192,7 @@ pub(crate) fn see_store(world: &mut World, lineage: Option<&Lineage>, archives: 
     world.store = Some(Seen { value, at: ago(1) });
 }
 
-/// Machine 1, whose process has run for a while; nothing was seen yet.
+/// Returns an empty node 1, which has been running for a while but has seen neither peers nor the store.
 pub(crate) fn quiet(size: usize, has_store: bool) -> World {
     let policy = Policy { size, has_store, ..Policy::default() };
     let me = Me {
@@ -213,7 +213,7 @@ pub(crate) fn quiet(size: usize, has_store: bool) -> World {
     world
 }
 
-/// Machine 1 on a disk that belongs to `lineage`.
+/// Returns node 1 with data of `lineage`, and etcd not running.
 pub(crate) fn settled(lineage: &Lineage, phase: Phase) -> World {
     let mut world = quiet(lineage.claim.founders.len(), true);
     world.recall.lineage = Some(lineage.clone());
@@ -226,7 +226,7 @@ pub(crate) fn settled(lineage: &Lineage, phase: Phase) -> World {
     world
 }
 
-/// A leader among members that are all well.
+/// Returns node 1 as the leader of a healthy cluster.
 pub(crate) fn leader(lineage: &Lineage) -> World {
     let mut world = settled(lineage, Phase::Member);
     let me = place(lineage, 1).member;
@@ -256,14 +256,14 @@ pub(crate) fn leader(lineage: &Lineage) -> World {
     world
 }
 
-/// The same machine, while another of them leads.
+/// Returns node 1 as a follower in a healthy cluster.
 pub(crate) fn follower(lineage: &Lineage) -> World {
     let mut world = leader(lineage);
     follow(&mut world, lineage);
     world
 }
 
-/// The second machine leads.
+/// Makes node 2 the leader.
 pub(crate) fn follow(world: &mut World, lineage: &Lineage) {
     if let Some(status) = &mut world.etcd.status {
         status.value.leader = Some(lineage.founder_member(&founder(2)));
@@ -275,7 +275,7 @@ pub(crate) fn follow(world: &mut World, lineage: &Lineage) {
     }
 }
 
-/// The seat that a leader offers the disk of machine `n`.
+/// Returns the leader's invitation for node `n` to join as `member`.
 pub(crate) fn offer(lineage: &Lineage, n: usize, member: MemberId) -> Invitation {
     let listed = lineage.members.iter().filter_map(|listed| Some((name(listed.node?), listed.peer_url.clone())));
     Invitation {

@@ -9,7 +9,7 @@ use e2d_core::raftid;
 use e2d_core::word::KvHash;
 use std::collections::BTreeMap;
 
-/// One cluster of etcd.
+/// One etcd cluster.
 #[derive(Clone, Debug)]
 pub(crate) struct Cluster {
     pub(crate) members: Vec<Member>,
@@ -21,7 +21,7 @@ pub(crate) struct Cluster {
 
 pub(crate) type Clusters = BTreeMap<ClusterId, Cluster>;
 
-/// The cluster that these founders begin with, as etcd derives it.
+/// Creates the cluster of these initial members, deriving member IDs as etcd does.
 pub(crate) fn found(launch: &Launch, revision: Revision) -> Cluster {
     let member = |(_, url): &(String, String)| Member {
         id: raftid::founder(&[url], &launch.token),
@@ -33,7 +33,7 @@ pub(crate) fn found(launch: &Launch, revision: Revision) -> Cluster {
     Cluster { members: launch.members.iter().map(member).collect(), index: 10, revision, marked: false, leader: None }
 }
 
-/// etcd starts on what the disk of `host` holds, or fills it.
+/// Starts etcd on the data of `host`, creating the data if there is none.
 pub(crate) fn start(clusters: &mut Clusters, host: &mut Host, launch: &Launch) {
     if launch.cluster == Founds::New {
         clusters.entry(launch.place.cluster).or_insert_with(|| found(launch, Revision(1)));
@@ -46,7 +46,7 @@ pub(crate) fn start(clusters: &mut Clusters, host: &mut Host, launch: &Launch) {
     }
 }
 
-/// The hosts whose etcd runs in a cluster and talks to the others.
+/// Returns the hosts whose etcd runs in `cluster` and can reach its peers.
 fn running(hosts: &BTreeMap<usize, Host>, cluster: ClusterId) -> BTreeMap<MemberId, usize> {
     let member = |(&n, host): (&usize, &Host)| {
         let (id, member, _) = host.disk.data?;
@@ -55,7 +55,7 @@ fn running(hosts: &BTreeMap<usize, Host>, cluster: ClusterId) -> BTreeMap<Member
     hosts.iter().filter_map(member).collect()
 }
 
-/// Elects, where a majority of the voters runs; and ends the etcd of whoever was removed.
+/// Elects a leader in each cluster that has a majority of its voters running.
 pub(crate) fn elect(clusters: &mut Clusters, hosts: &BTreeMap<usize, Host>) {
     for (id, cluster) in clusters {
         let here = running(hosts, *id);
@@ -67,7 +67,7 @@ pub(crate) fn elect(clusters: &mut Clusters, hosts: &BTreeMap<usize, Host>) {
     }
 }
 
-/// What a node sees of its own etcd.
+/// Updates a node's observations of its local etcd.
 pub(crate) fn observe(clusters: &Clusters, hosts: &BTreeMap<usize, Host>, host: &mut Host) {
     let (Some(world), Some((id, own, _))) = (&mut host.world, host.disk.data) else { return };
     let Some(cluster) = clusters.get(&id).filter(|_| host.etcd.is_some()) else { return };

@@ -8,7 +8,7 @@ use e2d_core::time::Moment;
 use e2d_core::word::Word;
 use std::net::SocketAddr;
 
-/// What a disk keeps. Data is its cluster, its member and its raft index.
+/// A host's persistent state. `data` is etcd's cluster ID, member ID and raft index.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Disk {
     pub(crate) identity: Option<Identity>,
@@ -28,17 +28,17 @@ pub(crate) struct Host {
     pub(crate) etcd: Option<Gate>,
     pub(crate) word: Option<Word>,
     pub(crate) access: Access,
-    /// Which of the stores it was given.
+    /// The index of its backup store.
     pub(crate) store: usize,
     pub(crate) gossip_cut: bool,
     pub(crate) peer_port_cut: bool,
-    /// How many entries its etcd lacks.
+    /// How many raft entries its etcd is behind.
     pub(crate) behind: u64,
-    /// What is free on its disk, where that is known.
+    /// Free disk space, if known.
     pub(crate) free_bytes: Option<u64>,
     pub(crate) quarantined: usize,
     pub(crate) boots: u64,
-    /// Counts the random numbers that it was given.
+    /// How many times its entropy has been consumed.
     pub(crate) draws: u8,
 }
 
@@ -72,7 +72,7 @@ impl Host {
         format!("https://10.0.0.{}:2380", self.n)
     }
 
-    /// e2d starts, with what its disk remembers.
+    /// Starts e2d with the state on its disk.
     pub(crate) fn boot(&mut self, now: Moment, policy: &Policy) {
         self.boots += 1;
         let me = Me {
@@ -89,12 +89,12 @@ impl Host {
         self.word = None;
     }
 
-    /// Power fails: the disk stays.
+    /// Stops e2d and etcd, and keeps the disk.
     pub(crate) fn power_off(&mut self) {
         (self.world, self.etcd, self.word) = (None, None, None);
     }
 
-    /// What an inspection of the data directory shows.
+    /// Returns the result of inspecting the data directory.
     pub(crate) fn inspect(&self) -> DataDir {
         match self.disk.data {
             _ if !self.readable => DataDir::Unseen("/var/lib/etcd/member/wal: input/output error".to_owned()),
@@ -109,7 +109,7 @@ impl Host {
         }
     }
 
-    /// Numbers that nobody has used yet, and that are easy to read: the machine, then a count.
+    /// Returns unique bytes that make readable IDs: the machine number, then a counter.
     pub(crate) fn entropy(&self) -> [u8; 32] {
         let mut entropy = [0; 32];
         let n = u8::try_from(self.n).unwrap();
@@ -117,7 +117,7 @@ impl Host {
         entropy
     }
 
-    /// Whether gossip of this machine reaches others.
+    /// Returns whether this host's gossip reaches the others.
     pub(crate) fn speaks(&self) -> bool {
         self.world.is_some() && !self.gossip_cut
     }

@@ -5,7 +5,7 @@ use e2d_core::lineage::Lineage;
 use e2d_core::observe::{ArchiveSeen, DrillSeen, StoreView, Trouble, Version};
 use e2d_core::time::Moment;
 
-/// How a store treats a machine.
+/// How the store responds to a host.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     Open,
@@ -17,7 +17,7 @@ pub(crate) enum Access {
 pub(crate) struct Store {
     pub(crate) lineage: Option<(Lineage, u64)>,
     pub(crate) archives: Vec<ArchiveSeen>,
-    /// The epoch of the last archive that was restored for practice, and when.
+    /// The epoch and time of the last restore drill.
     pub(crate) drill: Option<(Epoch, Moment)>,
 }
 

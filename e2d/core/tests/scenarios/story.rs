@@ -38,7 +38,7 @@ use std::time::Duration;
 const TICK: Duration = Duration::from_millis(250);
 const BEGINNING: Moment = Moment(1_000_000_000);
 
-/// A story under way.
+/// A running scenario.
 pub(crate) struct Story {
     now: Moment,
     policy: Policy,
@@ -51,7 +51,7 @@ pub(crate) struct Story {
 }
 
 impl Story {
-    /// Tells a script, with all that it leads to.
+    /// Runs a script and returns its output.
     pub(crate) fn tell(script: &str) -> String {
         let policy = Policy { size: 3, archive_interval: Duration::from_hours(1), ..Policy::default() };
         let mut story = Self {
@@ -80,7 +80,7 @@ impl Story {
         writeln!(self.told, "{}", line.trim_end()).unwrap();
     }
 
-    /// A line with the time of the story.
+    /// Prints a line with the elapsed simulated time.
     fn note(&mut self, line: &str) {
         let elapsed = self.now.since(BEGINNING);
         let (minutes, seconds) = (elapsed.as_secs() / 60, elapsed.as_secs_f64() % 60.0);
@@ -149,7 +149,7 @@ impl Story {
         host
     }
 
-    /// Something happens to one machine.
+    /// Runs a command that affects one host.
     fn happen(&mut self, verb: &str, n: usize) {
         let (now, policy) = (self.now, self.policy.clone());
         let host = self.host(n);
@@ -186,7 +186,7 @@ impl Story {
         }
     }
 
-    /// Disks that plain etcd has run on.
+    /// Gives the hosts the data of an etcd cluster that ran without e2d.
     fn plain_etcd(&mut self, hosts: &[usize]) {
         let id = ClusterId(0xc1d0_e7cd);
         let mut members = Vec::new();
@@ -205,9 +205,9 @@ impl Story {
         self.clusters.insert(id, Cluster { members, index: 500, revision: Revision(400), marked: false, leader: None });
     }
 
-    // ---- observing ----
+    // ---- observe ----
 
-    /// Everybody sees what there is to see now.
+    /// Refreshes every node's observations.
     fn see_all(&mut self) {
         etcd::elect(&mut self.clusters, &self.hosts);
         let everybody = self.hosts.clone();
@@ -235,7 +235,7 @@ impl Story {
         self.answer();
     }
 
-    /// Whoever is asked about a disk, and can be reached, answers.
+    /// Has every reachable node answer the startup checks in progress.
     fn answer(&mut self) {
         let hosts: Vec<usize> = self.hosts.keys().copied().collect();
         for n in &hosts {
@@ -259,7 +259,7 @@ impl Story {
         }
     }
 
-    // ---- planning and acting ----
+    // ---- plan and apply ----
 
     fn plan(&mut self, n: usize) {
         let Some(world) = &self.hosts[&n].world else { return self.say(&format!("  node {n} is off")) };
@@ -284,7 +284,7 @@ impl Story {
             .map(ToString::to_string)
             .collect();
         for (action, text) in actions.into_iter().zip(acts) {
-            // What a node notes of the others' progress is no news.
+            // Saving the peers' progress is routine, and is not printed.
             let routine = matches!(&action, Action::Recall(recall) if recall.lineage == self.hosts[&n].world.as_ref().unwrap().recall.lineage);
             if !routine {
                 self.note(&format!("node {n}: {text}"));
@@ -323,7 +323,7 @@ impl Story {
         self.see_all();
     }
 
-    /// What an act does outside the node's own memory.
+    /// Applies an action's effects on the store, etcd and its data.
     fn change(&mut self, n: usize, action: &Action) -> Result<(), String> {
         let now = self.now;
         let host = self.hosts.get_mut(&n).unwrap();
@@ -417,7 +417,7 @@ impl Story {
     }
 }
 
-/// Gossip, where it reaches: who is there, what each tells, and whose disk is told of twice.
+/// Simulates gossip: updates the peers' liveness and state, and detects a clone of this node's disk.
 fn see_peers(world: &mut World, own: usize, speaks: bool, everybody: &BTreeMap<usize, Host>) {
     let me = world.node();
     world.clone_at = None;
@@ -442,7 +442,7 @@ fn see_peers(world: &mut World, own: usize, speaks: bool, everybody: &BTreeMap<u
             world.hear_copy(node, copy);
         }
     }
-    // Identities that nobody has any more are dead.
+    // Node IDs that no host has any more are marked dead.
     let known: Vec<_> = world.peers.iter().map(|(node, peer)| (*node, peer.boot, peer.addr)).collect();
     for (node, boot, addr) in known {
         if !everybody.values().any(|host| host.disk.identity.as_ref().is_some_and(|identity| identity.node == node)) {
@@ -451,7 +451,7 @@ fn see_peers(world: &mut World, own: usize, speaks: bool, everybody: &BTreeMap<u
     }
 }
 
-/// etcd ends when it learns that it was removed.
+/// Makes etcd exit once it learns that its member was removed.
 fn remove_if_removed(clusters: &Clusters, host: &mut Host) {
     let (Some(world), Some((id, member, _))) = (&mut host.world, host.disk.data) else { return };
     let Some(cluster) = clusters.get(&id).filter(|cluster| cluster.leader.is_some() && host.etcd.is_some()) else {
