@@ -30,7 +30,7 @@ pub enum Cluster {
 pub struct Launch {
     /// `--name`
     pub name: String,
-    /// The expected cluster and member.
+    /// The cluster and member IDs that etcd must have.
     pub place: Place,
     /// Whether etcd bootstraps or joins.
     pub cluster: Cluster,
@@ -48,11 +48,11 @@ pub struct Launch {
 /// An action for the daemon to apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Persist the `identity` file, then an empty `state`.
+    /// Persist a new node ID in the `identity` file, then an empty `state` file.
     Identify(Identity),
-    /// Persist the `state` file.
+    /// Persist this node's own state in the `state` file.
     Remember(Box<State>),
-    /// Persist the `seen` file.
+    /// Persist the last known cluster state in the `seen` file.
     Recall(Box<Recall>),
     /// Send the startup check to the last known members until they answer.
     Interview {
@@ -63,12 +63,10 @@ pub enum Action {
     WriteLineage {
         /// The version to replace; `None` requires that no object exists.
         replaces: Option<Version>,
-        /// The new content.
         lineage: Box<Lineage>,
     },
     /// Restore a snapshot into the empty data directory.
     Restore {
-        /// What to restore.
         source: Source,
         /// The cluster that the restored member belongs to.
         launch: Box<Launch>,
@@ -77,7 +75,6 @@ pub enum Action {
     Start(Box<Launch>),
     /// Stop etcd gracefully, transferring leadership first if possible.
     Stop {
-        /// The cause.
         why: StopReason,
     },
     /// Move etcd's data into quarantine.
@@ -96,7 +93,6 @@ pub enum Action {
     },
     /// Promote a learner to voter.
     Promote {
-        /// The learner.
         member: MemberId,
     },
     /// Remove a member.
@@ -112,7 +108,6 @@ pub enum Action {
     },
     /// Defragment a member, which blocks it meanwhile.
     Defragment {
-        /// The member.
         member: MemberId,
         /// Its client URL.
         url: String,
@@ -126,23 +121,20 @@ pub enum Action {
     },
     /// Take and verify a snapshot.
     Archive,
-    /// Take and verify a snapshot of this sealed disk, including entries not known to be committed.
+    /// Take and verify the final snapshot of this sealed disk, including entries not known to be committed.
     Conserve,
     /// Before a restore, verify a snapshot that is newer than all verified ones.
     ReadBack {
-        /// The snapshot.
         archive: ArchiveId,
     },
     /// Delete expired backups.
     Prune,
     /// Run a restore drill: restore a snapshot and its deltas into a private etcd, and compare it with the cluster.
     Drill {
-        /// The snapshot.
         archive: ArchiveId,
     },
     /// Exit with code 78, because operator action is required.
     Refuse {
-        /// The cause.
         why: Refusal,
     },
     /// Prepare etcd for a version change.
@@ -170,7 +162,7 @@ pub enum StopReason {
     Fenced {
         /// The local epoch.
         ours: Epoch,
-        /// The epoch that is known.
+        /// The epoch that fences it.
         known: Epoch,
     },
     /// This node's ID was retired.
@@ -181,13 +173,14 @@ pub enum StopReason {
     Shutdown,
     /// Another machine, at this address, runs a copy of this disk.
     Cloned(SocketAddr),
-    /// It is the leader, and its keyspace hash differs from the majority's.
+    /// The local etcd is the leader, and its keyspace hash differs from the majority's.
     Differs,
     /// The epoch is pausing.
     Sealing(Epoch),
-    /// It makes no progress, while the other voters are healthy.
+    /// etcd is making no progress, while the other voters are healthy.
     Hung,
-    /// It is a new learner that serves sooner after a restart.
+    /// The local etcd is a new learner that missed the acknowledgement of its publish request. A restart is quicker
+    /// than etcd's own retry.
     Republish,
     /// It is this member's turn to restart on this release.
     Upgrade(Release),
@@ -196,11 +189,9 @@ pub enum StopReason {
 /// Why e2d exits with code 78.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
-    /// The data is of another lineage than the store's.
+    /// The local data belongs to a different lineage than the backup store.
     OtherLineage {
-        /// The disk's lineage.
         disk: String,
-        /// The store's lineage.
         store: String,
     },
     /// The data was written by a newer etcd.
@@ -240,7 +231,6 @@ impl Action {
         }
     }
 
-    /// Returns the kind of this action.
     #[must_use]
     pub fn kind(&self) -> Kind {
         match self {
@@ -296,7 +286,8 @@ impl Action {
             | Self::Stop { why: StopReason::Differs | StopReason::Hung | StopReason::Upgrade(_) } => true,
             Self::Remember(state) => match state.phase {
                 Phase::Abandoned => true,
-                // Without a store, votes and commitments are the bootstrap itself.
+                // Without a backup store, saving a bootstrap vote or committing to be an initial member is what
+                // bootstraps the cluster, so a hold blocks both.
                 Phase::Empty => !state.vows.is_empty(),
                 Phase::Founding => state.start == 0 && !state.ran,
                 Phase::Joining | Phase::Member | Phase::Sealed => false,

@@ -23,7 +23,6 @@ pub struct AuthState {
 pub struct AuthRecord {
     /// The epoch in which the state was seen.
     pub epoch: Epoch,
-    /// The state.
     pub state: AuthState,
     /// Snapshots without authentication that an operator chose to restore. The next state clears them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -31,7 +30,8 @@ pub struct AuthRecord {
 }
 
 impl AuthRecord {
-    /// Returns the record that replaces `stored` after seeing `state`. Lagging and fenced nodes replace nothing.
+    /// Returns the record that replaces `stored` after observing `state`. Returns `None` unless `state` is newer, so a
+    /// lagging or fenced node cannot overwrite the record.
     #[must_use]
     pub fn advance(stored: Option<&Self>, epoch: Epoch, state: AuthState) -> Option<Self> {
         let is_newer = stored.map_or(state.enabled, |stored| (epoch, state) > (stored.epoch, stored.state));
@@ -66,16 +66,17 @@ impl fmt::Display for AuthVeto {
 /// The inputs of the restore check.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AuthView {
-    /// The lineage's record.
+    /// The auth state recorded for the lineage.
     pub record: Option<AuthRecord>,
-    /// The state in each verified snapshot. The default stands in if an older e2d verified it.
+    /// The auth state in each verified snapshot. It is the default value if an older e2d verified the snapshot.
     pub snapshots: BTreeMap<ArchiveId, AuthState>,
     /// Whether this node has etcd credentials.
     pub has_credentials: bool,
 }
 
 impl AuthView {
-    /// Checks a snapshot of `epoch`. An unverified one passes; the restore action verifies it and checks again.
+    /// Returns why a snapshot of `epoch` must not be restored. An unverified snapshot passes; the restore action
+    /// verifies it and checks again.
     #[must_use]
     pub fn veto(&self, snapshot: ArchiveId, epoch: Epoch) -> Option<AuthVeto> {
         let state = *self.snapshots.get(&snapshot)?;

@@ -13,17 +13,18 @@ use crate::safety;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// A listing that shows this instance also shows any live instance launched this many seconds earlier.
+/// If EC2 lists this node's instance, it also lists any live instance that was launched this many seconds earlier.
 const LAUNCH_MARGIN_SECONDS: i64 = 15 * 60;
-/// How long an instance must stay unlisted when launch times prove nothing.
+/// How long an instance must stay unlisted to count as terminated, when launch times cannot rule out eventual
+/// consistency.
 pub const ABSENT_FOR: Duration = Duration::from_mins(10);
-/// A longer gap between two listings restarts that count, as a failed query does.
+/// A longer gap between two listings restarts the `ABSENT_FOR` timer, as a failed query does.
 const MAX_QUERY_GAP: Duration = Duration::from_mins(2);
 
 /// The complete answer to one query by instance id.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Listing {
-    /// The members' instances that the query named.
+    /// The instance IDs that were queried.
     pub asked: BTreeSet<String>,
     /// The instances that EC2 listed, including this node's.
     pub states: BTreeMap<String, InstanceState>,

@@ -1,8 +1,8 @@
 //! Detects members whose data has diverged, by comparing keyspace hashes (S3, S6).
 //!
 //! The leader's node periodically hashes its keyspace and gossips the result. The other voters hash the same revision
-//! and gossip theirs. A member that differs from a majority in two consecutive rounds has diverged. The result goes
-//! into the world, and [`crate::plan::differ`] acts on it.
+//! and gossip theirs. A member that differs from a majority in two consecutive rounds has diverged. The result is
+//! stored in the `World`, and [`crate::plan::differ`] acts on it.
 
 mod comparison;
 mod report;
@@ -19,21 +19,19 @@ use std::time::Duration;
 pub const HASH_TIMEOUT: Duration = Duration::from_mins(5);
 /// The minimum pause between rounds, as a multiple of the last hash's duration. A hash reads the whole keyspace.
 const PAUSE_FACTOR: u32 = 200;
-/// The same factor while a mismatch is being confirmed.
+/// Replaces `PAUSE_FACTOR` while a mismatch is being confirmed.
 const RECHECK_FACTOR: u32 = 2;
 /// The interval between rounds while a mismatch is being confirmed.
 const RECHECK_AFTER: Duration = Duration::from_secs(2);
-/// The pause after a failed hash. If its revision was compacted, a later round names a newer one.
+/// The delay after a failed hash. If the revision was compacted, a later round hashes a newer one.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
 
 /// A request to hash the local keyspace. The caller passes the result to [`Detector::hashed`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct HashRequest {
-    /// The claim that identifies the cluster.
+    /// The nonce of the epoch's claim, which identifies the cluster.
     pub claim: Nonce,
-    /// The round's ID.
     pub round: u64,
-    /// The revision to hash.
     pub revision: Revision,
 }
 
@@ -42,9 +40,9 @@ pub struct HashRequest {
 pub struct Poll {
     /// The hash to compute now.
     pub request: Option<HashRequest>,
-    /// Peers newly found to match the majority.
+    /// The number of peers newly found to match the majority.
     pub matched: u64,
-    /// Members newly found to differ from the majority.
+    /// The number of members newly found to differ from the majority.
     pub mismatched: u64,
 }
 

@@ -1,39 +1,40 @@
 //! A request to pause, resume, recover or restore the cluster.
 //!
 //! The request is stored in the lineage object, so any node can continue it and a later request sees it.
-//! [`crate::plan::ending`] carries it out.
+//! [`crate::plan::ending`] executes it.
 
 use crate::id::MemberId;
 use crate::source::Source;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The longest name of whoever gave an order, in characters.
+/// The maximum length of a requester's name, in characters.
 pub const MAX_BY: usize = 200;
 
-/// What follows when the epoch is paused.
+/// The step that follows once the epoch is paused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Next {
-    /// Nothing, until somebody orders something else.
+    /// Stay paused until the next request.
     Rest,
-    /// The epoch goes on where a majority of its disks is there; else another one begins from the newest that is left.
+    /// Resume the epoch in place if a majority of its disks is available. Otherwise start a new epoch from the latest
+    /// surviving data.
     GoOn,
-    /// Another epoch begins from this.
+    /// Start a new epoch from this restore point.
     Restore(Source),
 }
 
-/// An order.
+/// A pause, resume, recovery or restore request, as stored in the lineage object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ending {
-    /// What follows.
     pub next: Next,
-    /// Members that are gone for good, by the word of whoever gave the order: no node proved it.
+    /// The members that the requester declared permanently lost. No node has proved their loss.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lost: Vec<MemberId>,
-    /// Who gave it, for people.
+    /// The requester's name, for display.
     pub by: String,
-    /// Whether that is a setting and no person: an operator's hold stops what follows from it.
+    /// Whether a setting such as `--resume` made the request, rather than an operator. A hold blocks automatic
+    /// requests.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub automatic: bool,
 }

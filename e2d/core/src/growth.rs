@@ -9,21 +9,21 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 const HOUR: Duration = Duration::from_hours(1);
-/// How many hours are looked at: a week, in which each day of the week counts once.
+/// The number of hourly samples to keep: one week, so that each weekday counts once.
 const MOST: usize = 7 * 24;
-/// How many there must be before anything is said.
+/// The number of hourly samples that a forecast needs.
 const LEAST: usize = 6;
-/// What is further away is not foreseen.
+/// Maximum forecast horizon.
 const HORIZON: Duration = Duration::from_hours(24 * 365);
 
-/// How much of a database was in use.
+/// The minimum in-use size of a database in each recent hour.
 #[derive(Clone, Debug, Default)]
 pub struct Growth {
     hours: VecDeque<(Moment, u64)>,
 }
 
 impl Growth {
-    /// Takes in how much is in use now. Returns whether another hour is over.
+    /// Records the current in-use size. Returns whether this completes an hourly sample.
     pub fn note(&mut self, now: Moment, used_bytes: u64) -> bool {
         if let Some((_, lowest)) = self.hours.back_mut().filter(|(since, _)| now.since(*since) < HOUR) {
             *lowest = used_bytes.min(*lowest);
@@ -36,10 +36,11 @@ impl Growth {
         self.hours.len() > 1
     }
 
-    /// In how long the quota is reached if it goes on like that; `None` if that is not foreseen.
+    /// Returns the time until the database reaches its quota at the current growth rate. Returns `None` if there are
+    /// too few samples, no quota or no growth, or if the result is beyond the forecast horizon.
     #[must_use]
     pub fn time_left(&self, space: Space) -> Option<Duration> {
-        // The last hour is not over.
+        // The latest sample is still incomplete.
         let half = self.hours.len().saturating_sub(1) / 2;
         if half < LEAST / 2 || space.quota_bytes == 0 {
             return None;
@@ -62,7 +63,8 @@ mod tests {
 
     const GB: u64 = 1_000_000_000;
 
-    /// A database whose history of an hour takes 100 MB before it is compacted, over so many hours.
+    /// Simulates a 1 GB database that grows by `per_hour` bytes an hour. It also accumulates 100 MB of history each
+    /// hour, which is then compacted.
     fn grown(hours: u64, per_hour: i64) -> (Growth, Space) {
         let mut growth = Growth::default();
         let mut used_bytes = 0;
@@ -81,7 +83,7 @@ mod tests {
 
     #[test]
     fn the_day_is_told_by_how_it_grew() {
-        // 10 MB an hour, of 7 GB that are free at first, less what grew since.
+        // 7 GB are free at the start. The first case grows by 10 MB an hour, and has already used two days' worth.
         assert_eq!(days_left(48, 10_000_000), Some(27));
         assert_eq!(days_left(24 * 30, 1_000_000), Some(261));
     }

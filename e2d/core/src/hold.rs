@@ -10,40 +10,39 @@ use crate::time::Moment;
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
 
-/// The longest hold.
 pub const LONGEST: Duration = Duration::from_hours(24 * 365);
-/// The longest reason, in characters.
+/// The maximum length of a hold's reason, in characters.
 pub const MAX_REASON: usize = 200;
-/// What is told and written is rounded up to this, so that it changes once in a while only. A node that
-/// hears of the hold first, or was away meanwhile, may hold for so much longer.
+/// The gossiped and stored remaining time is rounded up to this, so that it rarely changes. A node that learns of the
+/// hold late, or was down in the meantime, may keep it up to this much longer.
 pub const GRAIN: Duration = Duration::from_mins(1);
 
-/// One order, as it is written and told.
+/// A hold or release request, as stored on disk and gossiped.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Order {
-    /// Counts the orders of this cluster: above every one that its issuer knew.
+    /// A cluster-wide sequence number, higher than that of any request known to the issuing node.
     pub issue: u64,
-    /// Random: tells two orders apart that were issued at once.
+    /// A random tie-breaker between concurrent requests.
     pub nonce: u64,
-    /// Why; empty for a release.
+    /// The operator's reason; empty for a release.
     pub reason: String,
-    /// What remains of it.
+    /// The remaining duration.
     pub millis: u64,
 }
 
 impl Order {
-    /// Which of two orders counts. Of two that were issued at once a hold counts before a release.
+    /// Returns the precedence of this request; the highest wins. If a hold and a release are concurrent, the hold wins.
     fn rank(&self) -> (u64, bool, u64) {
         (self.issue, !self.reason.is_empty(), self.nonce)
     }
 
-    /// Writes the order, for the disk and for the others.
+    /// Encodes the request for the disk and for gossip.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         memory::encode(self)
     }
 
-    /// Reads an order.
+    /// Decodes a request, and validates its reason and duration.
     pub fn decode(bytes: &[u8]) -> Result<Self, memory::DecodeError> {
         let order: Self = memory::decode(bytes)?;
         let malformed = |what: &str| Err(memory::DecodeError::Malformed(what.to_owned()));
@@ -57,7 +56,7 @@ impl Order {
     }
 }
 
-/// The order that counts on this node.
+/// The winning hold request on this node, and when it expires.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Standing {
     order: Option<Order>,
@@ -65,7 +64,7 @@ pub struct Standing {
 }
 
 impl Standing {
-    /// Takes in an order that was read or heard. Returns whether it counts now and did not before.
+    /// Merges a request that was read from disk or received by gossip. Returns whether it became the winning request.
     pub fn take(&mut self, order: Order, now: Moment) -> bool {
         let until = now + Duration::from_millis(order.millis);
         match &self.order {
@@ -81,7 +80,7 @@ impl Standing {
         }
     }
 
-    /// Issues a hold for `span`, or a release if `reason` is empty, later than all that is known here.
+    /// Issues a hold for `span`, or a release if `reason` is empty. It supersedes every request known to this node.
     pub fn issue(&mut self, nonce: u64, reason: &str, span: Duration, now: Moment) {
         let issue = self.order.as_ref().map_or(0, |order| order.issue).saturating_add(1);
         let span = if reason.is_empty() { Duration::ZERO } else { span.min(LONGEST) };
@@ -89,7 +88,7 @@ impl Standing {
         self.take(Order { issue, nonce, reason: reason.to_owned(), millis }, now);
     }
 
-    /// The hold that is in force.
+    /// Returns the active hold, if any.
     #[must_use]
     pub fn hold(&self, now: Moment) -> Option<Hold> {
         let order = self.order.as_ref()?;
@@ -97,7 +96,7 @@ impl Standing {
         (!remaining.is_zero()).then(|| Hold { reason: order.reason.clone(), remaining })
     }
 
-    /// The order as it is to be written and told now.
+    /// Returns the request to store and gossip now, with its remaining time rounded up.
     #[must_use]
     pub fn told(&self, now: Moment) -> Option<Order> {
         let grains = self.until.since(now).as_millis().div_ceil(GRAIN.as_millis());

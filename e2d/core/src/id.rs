@@ -7,15 +7,15 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;
 use std::str::FromStr;
 
-/// What is wrong with a text that should have been an id. Nothing was changed.
+/// A string is not a valid ID.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{text:?} is not a {kind}: expected {expected}")]
 pub struct ParseIdError {
-    /// Which id was expected, for example `node id`.
+    /// The expected kind of ID, for example `node id`.
     pub kind: &'static str,
-    /// The text that was given, cut to 80 characters.
+    /// The input, truncated to 80 characters.
     pub text: String,
-    /// What is allowed.
+    /// A description of the valid format.
     pub expected: &'static str,
 }
 
@@ -25,7 +25,7 @@ impl ParseIdError {
     }
 }
 
-/// Writes an id as text where a person may read it (JSON), and as its bits on the wire.
+/// Implements serde for an ID: as text in human-readable formats (JSON), and as its raw value in binary ones.
 macro_rules! text_or_bits {
     ($name:ident, $bits:ty) => {
         impl Serialize for $name {
@@ -45,7 +45,7 @@ macro_rules! text_or_bits {
     };
 }
 
-/// Defines a 64-bit id that is written as 16 lower-case hexadecimal digits, as etcd writes its own.
+/// Defines a 64-bit ID that is displayed as 16 lower-case hexadecimal digits, like etcd's own IDs.
 macro_rules! hex64 {
     ($(#[$doc:meta])* $name:ident, $kind:literal) => {
         $(#[$doc])*
@@ -81,7 +81,7 @@ macro_rules! hex64 {
     };
 }
 
-/// Defines a 128-bit random id that is written as 32 lower-case hexadecimal digits.
+/// Defines a 128-bit random ID that is displayed as 32 lower-case hexadecimal digits.
 macro_rules! hex128 {
     ($(#[$doc:meta])* $name:ident, $kind:literal) => {
         $(#[$doc])*
@@ -117,43 +117,42 @@ macro_rules! hex128 {
 }
 
 hex64!(
-    /// One data directory: random, made with the directory, kept on the disk. A new disk is a new node.
+    /// Identifies a node by its data directory. It is random and stored on the disk, so a new disk is a new node.
     NodeId,
     "node id"
 );
 hex64!(
-    /// One run of the e2d process: random, made at its start, never written to disk.
+    /// Identifies one run of the e2d process. It is generated at startup and not reused after a restart.
     BootId,
     "boot id"
 );
 hex64!(
-    /// etcd's raft id of a member. Two clusters never share one, because their tokens differ.
+    /// etcd's member ID. Two clusters never share one, because their cluster tokens differ.
     MemberId,
     "member id"
 );
 hex64!(
-    /// etcd's id of a cluster.
+    /// etcd's cluster ID.
     ClusterId,
     "cluster id"
 );
 hex128!(
-    /// One logical cluster through all its restores.
+    /// Identifies one logical cluster across all its restores.
     LineageId,
     "lineage id"
 );
 hex128!(
-    /// A random number that makes one write, or one claim, unlike any other.
+    /// A random number that makes a claim, or a write of the lineage object, unique.
     Nonce,
     "nonce"
 );
 
-/// A lineage's n-th birth. The first is 1; 0 is "none known".
+/// The number of an etcd cluster within its lineage. The first is 1; 0 means that no epoch is known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Epoch(pub u64);
 
 impl Epoch {
-    /// The epoch after this one.
     #[must_use]
     pub fn next(self) -> Self {
         Self(self.0.saturating_add(1))
@@ -166,7 +165,7 @@ impl fmt::Display for Epoch {
     }
 }
 
-/// etcd's store revision: rises by one with each effective write transaction. A new cluster has 1.
+/// etcd's keyspace revision. It starts at 1 and increases with each transaction that changes a key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Revision(pub i64);
@@ -184,7 +183,7 @@ pub struct Digest(pub [u8; 32]);
 text_or_bits!(Digest, [u8; 32]);
 
 impl Digest {
-    /// The SHA-256 of `bytes`.
+    /// Returns the SHA-256 of `bytes`.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
         let mut out = [0; 32];
@@ -215,8 +214,7 @@ impl FromStr for Digest {
     }
 }
 
-/// Names one archive of one lineage: the SHA-256 of its manifest, so that a name cannot come to mean
-/// other bytes.
+/// Identifies a snapshot by the SHA-256 of its manifest, so that an ID always refers to the same content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct ArchiveId(pub Digest);

@@ -1,4 +1,4 @@
-//! Applies observations and action results to the world. The daemon and the simulator share this code.
+//! Applies observations and action results to the `World`. The daemon and the simulator share this code.
 
 use crate::action::Kind;
 use crate::id::{ArchiveId, BootId, MemberId, NodeId, Revision};
@@ -16,16 +16,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// How many learners are remembered, with the nodes that they were added for.
+/// How many added learners are remembered, each with the node that it was added for.
 const SPONSORED: usize = 16;
-/// For how long etcd must have run for earlier failures to start it to be forgotten.
+/// How long etcd must run before its earlier start failures are cleared.
 const ENDURED: Duration = Duration::from_secs(30);
-/// How long etcd must run before its earlier crashes are forgotten. Damage may only show at a periodic check.
+/// How long etcd must run before its earlier crashes are cleared. Damage may only show at a periodic check.
 const STABLE: Duration = Duration::from_mins(10);
 
 impl World {
-    /// Gossip holds a node alive, or dead, at an address; `heard_at` is when a packet of its own last
-    /// came directly.
+    /// Records a peer's address and liveness as reported by gossip. `heard_at` is when the last packet arrived directly
+    /// from the peer.
     pub fn see_peer(&mut self, node: NodeId, boot: BootId, addr: SocketAddr, alive: bool, heard_at: Option<Moment>) {
         let now = self.now;
         let peer = self.peers.entry(node).or_insert_with(|| Peer {
@@ -47,8 +47,8 @@ impl World {
         peer.heard_at = peer.heard_at.max(heard_at);
     }
 
-    /// A node told its word. A word of a node that gossip does not show (yet) is dropped: gossip
-    /// tells it again.
+    /// Records a peer's gossiped state. The state of a peer that is not known yet is dropped; gossip delivers it again
+    /// later.
     pub fn hear_word(&mut self, node: NodeId, word: Word) {
         let now = self.now;
         let Some(peer) = self.peers.get_mut(&node) else { return };
@@ -56,7 +56,8 @@ impl World {
             let disk = (word.phase, word.place, word.seal, word.has_data, word.vow.clone());
             (disk, word.etcd, word.hash, word.restored_bytes)
         };
-        // A look at the store that fails now and then says nothing of who tells it.
+        // The store status has its own timestamp, so that an intermittently failing store poll does not reset
+        // `steady_since`.
         if peer.word.as_ref().map(|word| word.store) != Some(word.store) {
             peer.store_since = now;
         }
@@ -66,7 +67,7 @@ impl World {
         peer.word = Some(word);
     }
 
-    /// A node told its copy of the lineage object.
+    /// Records a peer's gossiped copy of the lineage object, unless a newer copy from that peer is known.
     pub fn hear_copy(&mut self, node: NodeId, copy: Lineage) {
         let known = self.copies.get(&node);
         if known.is_none_or(|known| known.lineage != copy.lineage || copy.is_newer_than(known)) {
@@ -74,7 +75,7 @@ impl World {
         }
     }
 
-    /// The cloud says that these machines are gone for good. Those that no member is recorded on are forgotten.
+    /// Records that the cloud reports these instances as terminated. Only instances in the stored member list are kept.
     pub fn end_machines(&mut self, ended: impl IntoIterator<Item = String>) {
         let (now, lineage) = (self.now, self.recall.lineage.as_ref());
         let recorded = |name: &String| {
@@ -86,13 +87,13 @@ impl World {
         }
     }
 
-    /// A node that gossip has forgotten is forgotten here.
+    /// Removes a peer that gossip has dropped.
     pub fn forget_peer(&mut self, node: NodeId) {
         self.peers.remove(&node);
         self.copies.remove(&node);
     }
 
-    /// The data directory was looked at.
+    /// Records the result of inspecting the data directory.
     pub fn see_data(&mut self, data: DataDir) {
         if data != DataDir::Empty {
             self.launched = None;
@@ -137,7 +138,7 @@ impl World {
         }
     }
 
-    /// The store was looked at.
+    /// Records the result of a poll of the backup store.
     pub fn see_store(&mut self, look: Result<StoreView, Trouble>) {
         let at = self.now;
         self.store_is_outdated = false;
@@ -150,7 +151,7 @@ impl World {
                 self.store_showed = shown.or(self.store_showed);
                 let lives = |(lineage, _): &(Lineage, _)| lineage.state != LineageState::Paused;
                 self.store_showed_life |= value.lineage.as_ref().is_some_and(lives);
-                // What was recorded and is gone leaves a gap before all that follows.
+                // If the backups reach a lower revision than before, deltas were lost, and later deltas follow a gap.
                 let leads_to = |view: &StoreView| {
                     let place = self.state.place.as_ref()?;
                     let taken = view.archives.iter().filter(|archive| archive.is_of(place) && !archive.sealed);
@@ -167,7 +168,7 @@ impl World {
         }
     }
 
-    /// Our etcd read its list of members, linearizably; it was asked at `at`.
+    /// Records a linearizable member list that was requested from the local etcd at `at`.
     pub fn see_members(&mut self, value: Vec<Member>, at: Moment) {
         self.etcd.read_at = self.etcd.read_at.max(Some(at));
         if self.etcd.members_changed.is_none_or(|changed| changed < at) {
@@ -175,7 +176,7 @@ impl World {
         }
     }
 
-    /// Our etcd told which members' alarms over their quota are raised; it was asked at `at`.
+    /// Records which members have a NOSPACE alarm, as queried from the local etcd at `at`.
     pub fn see_full(&mut self, full: BTreeSet<MemberId>, at: Moment) {
         if self.upkeep.lifted_at.is_some_and(|lifted| at <= lifted) {
             return;
@@ -186,12 +187,12 @@ impl World {
         self.etcd.full = full;
     }
 
-    /// History was compacted for want of space.
+    /// Records that history was compacted to recover from NOSPACE.
     pub fn compacted(&mut self, value: Revision) {
         self.upkeep.compacted = Some(Seen { value, at: self.now });
     }
 
-    /// A member was defragmented. Of former members nothing is kept.
+    /// Records a member's defragmentation, and drops the entries of removed members.
     pub fn defragmented(&mut self, member: MemberId, value: Defragmented) {
         let listed = self.etcd.members.as_ref().map(|seen| &seen.value);
         let stays = |id: &MemberId| listed.is_none_or(|listed| listed.iter().any(|member| member.id == *id));
@@ -199,13 +200,13 @@ impl World {
         self.upkeep.defragmented.insert(member, Seen { value, at: self.now });
     }
 
-    /// Alarms over a quota were taken back.
+    /// Records that the NOSPACE alarms of these members were disarmed.
     pub fn lifted(&mut self, members: &[MemberId]) {
         self.upkeep.lifted_at = Some(self.now);
         self.etcd.full.retain(|member| !members.contains(member));
     }
 
-    /// A witness answered.
+    /// Records a peer's reply to the current startup check.
     pub fn hear_testimony(&mut self, witness: NodeId, testimony: Testimony) {
         if let Some(interview) = &mut self.interview
             && interview.start == testimony.start
@@ -217,14 +218,14 @@ impl World {
         }
     }
 
-    /// The file `identity` is durable, and an empty `state` with it.
+    /// Records that a new `identity` file and an empty `state` file were persisted.
     pub fn identified(&mut self, identity: Identity) {
         self.identity = Some(identity);
         self.state = State::default();
         self.recall.members.clear();
         let on_probation = self.crashes.on_probation || self.recall.resync.is_some();
         self.crashes = Crashes { on_probation, ..Crashes::default() };
-        // Gossip begins anew under the new id: nobody has been heard by it, and nobody else can have it.
+        // Gossip restarts under the new node ID, so no peer is known yet and no other machine can share the ID.
         self.peers.clear();
         self.copies.clear();
         (self.clone_at, self.listening_since) = (None, self.now);
@@ -234,9 +235,9 @@ impl World {
         (self.raised, self.promised, self.launched) = (None, None, None);
     }
 
-    /// The file `state` is durable.
+    /// Records that the `state` file was persisted.
     pub fn remembered(&mut self, state: State) {
-        // After a claim that came to nothing, the first start under the next one may have the same number.
+        // After a failed claim, the first start under the next claim may reuse the start counter.
         let begins = state.phase == Phase::Founding && state.ran && !self.state.ran;
         if state.start > self.state.start || begins {
             self.raised = Some(state.start);
@@ -248,9 +249,9 @@ impl World {
         let forming = forming.map(|lineage| lineage.claim.nonce);
         let claim = |state: &State| state.place.map(|place| place.claim);
         if claim(&state) != claim(&self.state) {
-            // What could not be restored for one claim says nothing about the next.
+            // Restore failures under the previous claim do not count against the new one.
             self.failures.remove(&Kind::Restore);
-            // And what was archived of another epoch nothing of the one that begins.
+            // Nor do the previous epoch's snapshots and deltas count for the new epoch.
             (self.archived, self.record_begins) = (None, None);
             self.upkeep = Upkeep { archives: self.upkeep.archives, ..Upkeep::default() };
         }
@@ -260,7 +261,7 @@ impl World {
         self.state = state;
     }
 
-    /// The file `seen` is durable.
+    /// Records that the `seen` file was persisted.
     pub fn recalled(&mut self, recall: Recall) {
         let version = |recall: &Recall| recall.lineage.as_ref().map(|lineage| (lineage.lineage, lineage.nonce));
         if version(&recall) != version(&self.recall) {
@@ -271,7 +272,7 @@ impl World {
         self.note_fencing();
     }
 
-    /// The questions about this disk are being put.
+    /// Records that a startup check has begun.
     pub fn interviewing(&mut self, start: u64) {
         self.interview = Some(Interview {
             start,
@@ -282,11 +283,11 @@ impl World {
         });
     }
 
-    /// etcd was started: what was asked before is done with.
+    /// Records that etcd was started, which completes the startup check.
     pub fn started(&mut self, process: Process) {
         let selected = crate::upgrade::select(self);
         if std::mem::replace(&mut self.binaries.launched, selected).is_some_and(|before| Some(before) != selected) {
-            // Those were the failures of another binary.
+            // The earlier failures belong to a different etcd binary.
             self.crashes = Crashes { on_probation: self.crashes.on_probation, ..Crashes::default() };
             self.failures.remove(&Kind::Start);
         }
@@ -299,7 +300,7 @@ impl World {
         self.note_fencing();
     }
 
-    /// etcd runs no more.
+    /// Records that etcd has exited.
     pub fn exited(&mut self, process: Process) {
         // A joining member that cannot reach its peers exits too, before it has any data.
         if let Process::Exited { cause: ExitCause::Crashed(why), .. } = &process
@@ -321,14 +322,14 @@ impl World {
         self.etcd.stalled = Duration::ZERO;
     }
 
-    /// A restore has written so many bytes; `None`: none goes on any more.
+    /// Records how many bytes the current restore has written; `None` if no restore is running.
     pub fn restoring(&mut self, bytes: Option<u64>) {
         if self.restored_bytes != bytes {
             (self.restored_bytes, self.progressed_at) = (bytes, Some(self.now));
         }
     }
 
-    /// A learner was added for a node. What is remembered of earlier ones is bounded.
+    /// Records which node a learner was added for. The oldest entries are dropped beyond a limit.
     pub fn sponsor(&mut self, member: MemberId, node: NodeId) {
         self.sponsored.insert(member, (node, self.now));
         while self.sponsored.len() > SPONSORED {
@@ -337,7 +338,7 @@ impl World {
         }
     }
 
-    /// etcd has run and answered for long enough that its next end is a new trouble.
+    /// Clears start failures and crash counts once etcd has been running and responding for long enough.
     pub fn endured(&mut self) {
         let runs = matches!(self.etcd.process, Process::Running { since, .. } if self.now.since(since) >= ENDURED);
         if runs && self.status().is_some() {
@@ -350,7 +351,8 @@ impl World {
         }
     }
 
-    /// An act succeeded: its failures are forgotten. That etcd was started says nothing yet, see [`Self::endured`].
+    /// Records that an action succeeded, and clears its failures. Start failures remain until etcd has stayed up; see
+    /// [`Self::endured`].
     pub fn succeeded(&mut self, kind: Kind) {
         if kind != Kind::Start {
             self.failures.remove(&kind);
@@ -358,14 +360,14 @@ impl World {
         self.outdate(kind);
     }
 
-    /// An act failed.
+    /// Records that an action failed.
     pub fn failed(&mut self, kind: Kind, message: String) {
         let count = self.failures.get(&kind).map_or(0, |failure| failure.count).saturating_add(1);
         self.failures.insert(kind, Failure { count, at: self.now, message });
         self.outdate(kind);
     }
 
-    /// What was known before an act that may have changed it, even by failing, is not known any more.
+    /// Invalidates the observations that an action may have changed, even if it failed.
     fn outdate(&mut self, kind: Kind) {
         match kind {
             Kind::AddLearner | Kind::Promote | Kind::Remove | Kind::TransferLeadership => {

@@ -20,9 +20,9 @@ use serde::{Deserialize, Serialize};
 pub struct Question {
     /// The starting node.
     pub node: NodeId,
-    /// Its process.
+    /// Its current process.
     pub boot: BootId,
-    /// Its cluster and member.
+    /// Its cluster and member IDs.
     pub place: Place,
     /// Its start counter, incremented for this request.
     pub start: u64,
@@ -119,7 +119,7 @@ pub enum Finding {
         /// Its lineage version.
         known: Known,
     },
-    /// A peer saw newer data on this disk than it has now.
+    /// The disk was rolled back: a peer saw newer data on it than it has now.
     WentBack {
         /// The reporting node.
         witness: NodeId,
@@ -135,8 +135,8 @@ pub enum Finding {
 pub fn weigh(world: &World, place: &Place, term: u64, index: u64, interview: &Interview) -> Finding {
     let me = world.node();
     let answers = || interview.answers.iter().filter(|(_, testimony)| testimony.start == interview.start);
-    // Conclusive findings come first, so that losing an answer cannot trigger one. A current invitation is newer than a
-    // member list without this member.
+    // Conclusive outcomes are checked first, so that losing a reply cannot trigger a destructive one. A current
+    // invitation overrides a reported removal, because it is newer than a member list without this member.
     let is_offered = membership::received_invitation(world).is_some_and(|offer| offer.member == place.member);
     if let Some((witness, _)) = interview.fresh(world).find(|(_, testimony)| testimony.removed && !is_offered) {
         return Finding::Removed { witness };
@@ -162,7 +162,7 @@ pub fn weigh(world: &World, place: &Place, term: u64, index: u64, interview: &In
     let answer = |node: &NodeId| answers().find(|(witness, _)| *witness == node).map(|(_, told)| told.away);
     let (silent, heard): (Vec<NodeId>, Vec<NodeId>) = others.partition(|node| answer(node).is_none());
     let (away, heard): (Vec<NodeId>, Vec<NodeId>) = heard.into_iter().partition(|node| answer(node) == Some(true));
-    // This disk counts too.
+    // The local node counts as one reply.
     if heard.len() + 1 >= needed { Finding::Clear } else { Finding::Missing { silent, away, needed } }
 }
 

@@ -16,7 +16,7 @@ pub struct Layout {
     pub size: Option<usize>,
     /// The nodes that must not be members, by the ID that each had when it was drained, oldest first.
     pub drained: Vec<NodeId>,
-    /// The request that the leader is still carrying out.
+    /// The request that the leader is still executing.
     pub pending: Option<Pending>,
 }
 

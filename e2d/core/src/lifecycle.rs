@@ -1,7 +1,7 @@
-//! When an instance's launch and termination may proceed (S4).
+//! Decides when an instance's Auto Scaling launch and termination hooks may complete (S4).
 //!
-//! An instance refresh terminates the next instance as soon as a launch hook is completed, and may terminate several
-//! at once. Both answers here keep a quorum in that case. A terminating instance never waits for its own replacement.
+//! An instance refresh terminates the next instance as soon as a launch hook is completed, and may terminate several at
+//! once. Both decisions preserve quorum in that case. A terminating instance never waits for its own replacement.
 
 use crate::code::Code;
 use crate::ending::Next;
@@ -22,7 +22,7 @@ const FIRST_SNAPSHOT_WITHIN: Duration = Duration::from_mins(10);
 /// How long termination waits for another member's replacement to boot.
 const REPLACEMENT_WITHIN: Duration = Duration::from_mins(3);
 
-/// How far a new instance is.
+/// A new instance's progress towards joining the cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Readiness {
     /// It has found no cluster to join or restore.
@@ -70,7 +70,7 @@ impl fmt::Display for Delay {
     }
 }
 
-/// Returns how far this node is, for the launch hook.
+/// Returns this node's readiness, for the launch hook.
 #[must_use]
 pub fn readiness(world: &World) -> Readiness {
     let is_paused = world.lineage().is_some_and(|lineage| {
@@ -152,7 +152,8 @@ pub fn delay(world: &World) -> Option<Delay> {
     (!may_stop).then_some(Delay::Replacement)
 }
 
-/// Returns whether this node accepts writes that it could not flush, because it knows no snapshot for deltas to follow.
+/// Returns whether this node accepts writes that it could not flush as deltas, because it knows no snapshot to base
+/// them on.
 #[must_use]
 pub fn lacks_snapshot(world: &World) -> bool {
     world.policy.has_store && world.policy.records_changes && is_serving_voter(world) && deltas::rest(world).is_none()

@@ -15,24 +15,24 @@ use crate::rollout::Target;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The only format of the object that this version writes and reads.
+/// The only format version of the lineage object that this release reads and writes.
 pub const FORMAT: u32 = 1;
-/// The largest object that is read, in bytes. One with five members and a full history has 4 kB.
+/// The size limit for reading the object. With five members and a full history, it is about 4 kB.
 pub const MAX_SIZE_BYTES: usize = 256 * 1024;
-/// How many past epochs the object remembers.
+/// How many past epochs the object lists.
 const HISTORY: usize = 32;
 
-/// Where an epoch stands.
+/// The state of the current epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LineageState {
-    /// Claimed; its cluster has no clients yet.
+    /// The epoch is claimed, but its cluster is not open to clients yet.
     Forming,
-    /// Its cluster serves, or has served and was not ended.
+    /// The cluster serves clients, or has served them and has not been paused since.
     Live,
-    /// Its members are sealing themselves, one by one, for a pause.
+    /// The members are stopping etcd and sealing their disks.
     Pausing,
-    /// No member runs; the pinned archive holds everything.
+    /// No member is running, and the pinned snapshot holds all data.
     Paused,
 }
 
@@ -60,17 +60,17 @@ impl fmt::Display for LineageState {
     }
 }
 
-/// What a claim does to get its epoch's data.
+/// Where a claimed epoch gets its initial data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ClaimKind {
-    /// A new, empty cluster.
+    /// A bootstrap of a new, empty cluster.
     Birth,
-    /// An archive, after the epoch before was over.
+    /// A restore from a snapshot, after the previous epoch has ended.
     Restore,
-    /// A backup of another program.
+    /// A restore from an imported backup of Go e2d or another tool.
     Import,
-    /// A running cluster that had no lineage object.
+    /// An adoption of a running cluster that had no lineage object.
     Adopt,
 }
 
@@ -85,33 +85,30 @@ impl fmt::Display for ClaimKind {
     }
 }
 
-/// A node that founds an epoch's cluster.
+/// An initial member of an epoch's etcd cluster.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Founder {
-    /// The disk.
     pub node: NodeId,
-    /// The name its etcd runs under: a label, then the node id.
+    /// Its etcd member name: a label followed by the node ID.
     pub name: String,
-    /// Where the other members reach it.
     pub peer_url: String,
 }
 
-/// The right to found an epoch, and all that its founders need to know.
+/// The exclusive right to start an epoch, with everything that its initial members need to do so.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
-    /// Makes this claim unlike any other; part of the cluster token.
+    /// Identifies this claim, and is part of etcd's cluster token.
     pub nonce: Nonce,
-    /// Who wrote it.
+    /// The node that wrote the claim.
     pub by: NodeId,
-    /// Where the data comes from.
     pub kind: ClaimKind,
-    /// Exactly the members of the new cluster, in a fixed order.
+    /// All initial members of the new cluster, in a fixed order.
     pub founders: Vec<Founder>,
-    /// What they restore; `None` for a birth.
+    /// The restore point; `None` for a bootstrap.
     pub source: Option<Source>,
-    /// What the claim rests on, in words: one line for each member of the record that it replaced.
+    /// The human-readable justification for the claim, with one line for each stored member that it replaces.
     pub evidence: Vec<String>,
-    /// The cluster's id when it cannot be computed, because the cluster was adopted.
+    /// The ID of an adopted cluster, which cannot be computed from the claim.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub adopted: Option<ClusterId>,
 }
@@ -121,7 +118,6 @@ pub struct Claim {
 pub struct LaunchInfo {
     /// The AWS account id.
     pub account: String,
-    /// The region.
     pub region: String,
     /// The launch time by EC2's clock, in Unix seconds.
     pub time: i64,
@@ -134,62 +130,55 @@ impl LaunchInfo {
     }
 }
 
-/// A member of the epoch's cluster as the record knows it.
+/// An entry in the lineage object's member list.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recorded {
-    /// The disk; `None` for a member that does not run under e2d (yet).
+    /// `None` for a member that e2d does not manage yet.
     pub node: Option<NodeId>,
-    /// Its raft id.
     pub member: MemberId,
-    /// Where the other members reach it.
     pub peer_url: String,
-    /// The cloud's name of the machine, where there is a cloud.
+    /// The cloud instance ID, if the member runs in a cloud.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<String>,
     /// Where and when that instance was launched. Without it, absence from EC2 proves nothing.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub launch: Option<LaunchInfo>,
-    /// The machine's own id.
+    /// The host's `/etc/machine-id`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine: Option<String>,
-    /// Whether its data directory is a mount of its own.
+    /// Whether its data directory is a separate mount.
     #[serde(default)]
     pub mounted: bool,
-    /// Whether it has no vote.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub learner: bool,
-    /// Whether its etcd has run: a disk that then holds nothing has lost what it promised.
+    /// Whether its etcd has run. If so, an empty disk means that the member has lost its raft log and votes.
     #[serde(default)]
     pub started: bool,
 }
 
-/// The archive that a pause left behind.
+/// The snapshot that holds a paused epoch's data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Pinned {
-    /// Which archive.
     pub archive: ArchiveId,
-    /// The epoch it was taken in.
+    /// The epoch that the snapshot was taken in.
     pub epoch: Epoch,
-    /// The revision it holds.
     pub revision: Revision,
 }
 
-/// One ended epoch.
+/// An earlier epoch of the lineage.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Past {
-    /// Which epoch.
     pub epoch: Epoch,
-    /// How it began.
+    /// How the epoch began.
     pub kind: ClaimKind,
-    /// Its cluster.
     pub cluster_id: ClusterId,
-    /// What it was restored from.
+    /// The restore point that the epoch began from.
     #[serde(default)]
     pub source: Option<Source>,
 }
 
-/// Whether an archive of an earlier epoch holds what is no past of the one with these `bounds`: a writer that did not know that
-/// its epoch had ended may have gone on (S16).
+/// Returns whether a snapshot of an earlier epoch holds writes that are not in the current epoch's history, as given by
+/// `bounds`. A node that did not know that its epoch had ended may have kept writing backups (S16).
 #[must_use]
 pub fn is_fenced(bounds: &[(Epoch, Revision)], epoch: Epoch, revision: Revision) -> bool {
     let bound = bounds.iter().find(|(of, _)| *of <= epoch);
@@ -199,29 +188,27 @@ pub fn is_fenced(bounds: &[(Epoch, Revision)], epoch: Epoch, revision: Revision)
 /// The lineage object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lineage {
-    /// [`FORMAT`].
+    /// Always [`FORMAT`].
     pub format: u32,
-    /// One logical cluster through all its restores.
     pub lineage: LineageId,
-    /// Counts the writes of this object.
+    /// Incremented by each write of this object.
     pub seq: u64,
-    /// Makes this write unlike any other.
+    /// Makes each write unique.
     pub nonce: Nonce,
     /// The current epoch.
     pub epoch: Epoch,
-    /// Where it stands.
     pub state: LineageState,
-    /// Who founded it, and from what.
+    /// The current epoch's initial members and restore point.
     pub claim: Claim,
-    /// R: the members that must be gone or sealed before another epoch may begin. While `forming`,
-    /// the record of the epoch before.
+    /// The stored member list. These members must be lost or sealed before another epoch may begin. While the epoch is
+    /// `forming`, it is still the previous epoch's list.
     pub members: Vec<Recorded>,
-    /// What is ordered to become of the epoch, while it ends and until the next one is live.
+    /// The pause, resume, recovery or restore request in progress. It stays until an epoch is live again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ending: Option<Ending>,
-    /// The archive of all that the disks held when the epoch was paused.
+    /// The snapshot of all data that the disks held when the epoch was paused.
     pub pinned: Option<Pinned>,
-    /// The epochs before, newest last, at most 32.
+    /// Up to 32 earlier epochs, oldest first.
     pub history: Vec<Past>,
     /// The size and the drained nodes that operators have requested.
     #[serde(default, skip_serializing_if = "Layout::is_unset")]
@@ -231,37 +218,37 @@ pub struct Lineage {
     pub etcd: Option<Box<Target>>,
 }
 
-/// Why bytes are not a lineage object that this version can act on. Nothing was changed.
+/// The bytes are not a lineage object that this release can use.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// Larger than [`MAX_SIZE_BYTES`].
     #[error("the lineage object is too large: {0} bytes (limit {MAX_SIZE_BYTES})")]
     TooLarge(usize),
-    /// Not JSON, or not this JSON.
+    /// Not valid JSON, or not the expected schema.
     #[error("cannot parse the lineage object: {0}")]
     Malformed(String),
     /// Written by a newer e2d.
     #[error("the lineage object has format {0}, but this version supports format {FORMAT}; upgrade e2d")]
     UnknownFormat(u32),
-    /// Its parts contradict one another.
+    /// The fields contradict each other.
     #[error("the lineage object is inconsistent: {0}")]
     Inconsistent(&'static str),
 }
 
 impl Lineage {
-    /// The token that the epoch's etcd cluster is founded with.
+    /// Returns the epoch's `--initial-cluster-token`.
     #[must_use]
     pub fn token(&self) -> String {
         raftid::token(self.lineage, self.epoch, self.claim.nonce)
     }
 
-    /// The raft id of a founder, by its peer URL.
+    /// Returns an initial member's etcd member ID, which derives from its peer URL.
     #[must_use]
     pub fn founder_member(&self, founder: &Founder) -> MemberId {
         raftid::founder(&[&founder.peer_url], &self.token())
     }
 
-    /// The id of the epoch's etcd cluster.
+    /// Returns the ID of the epoch's etcd cluster.
     #[must_use]
     pub fn cluster_id(&self) -> ClusterId {
         if let Some(adopted) = self.claim.adopted {
@@ -271,25 +258,25 @@ impl Lineage {
         raftid::cluster(&members)
     }
 
-    /// The claim's entry for this node, if it founds the epoch.
+    /// Returns the claim's entry for `node`, if it is an initial member.
     #[must_use]
     pub fn founder(&self, node: NodeId) -> Option<&Founder> {
         self.claim.founders.iter().find(|founder| founder.node == node)
     }
 
-    /// The record of this node, if there is one.
+    /// Returns the entry for `node` in the stored member list.
     #[must_use]
     pub fn recorded(&self, node: NodeId) -> Option<&Recorded> {
         self.members.iter().find(|member| member.node == Some(node))
     }
 
-    /// `--initial-cluster` of the founders.
+    /// Returns the epoch's `--initial-cluster`, as names and peer URLs.
     #[must_use]
     pub fn initial_cluster(&self) -> Vec<(String, String)> {
         self.claim.founders.iter().map(|f| (f.name.clone(), f.peer_url.clone())).collect()
     }
 
-    /// The next version of this object: the same but for `seq` and the write's nonce.
+    /// Returns the next version of this object, which differs only in `seq` and `nonce`.
     #[must_use]
     pub fn next(&self, nonce: Nonce) -> Self {
         Self { seq: self.seq.saturating_add(1), nonce, ..self.clone() }
@@ -307,42 +294,45 @@ impl Lineage {
         Self { epoch: self.epoch.next(), state: LineageState::Forming, claim, history, etcd, ..self.next(nonce) }
     }
 
-    /// What this epoch was restored from, what that one was, and so on, as far as it is written down, newest first.
+    /// Returns the restore point of this epoch, then that of the epoch it was restored from, and so on, as far back as
+    /// `history` goes.
     pub fn sources(&self) -> impl Iterator<Item = Source> {
         let of_past = |epoch| self.history.iter().rev().find(|past| past.epoch == epoch).and_then(|past| past.source);
         std::iter::successors(self.claim.source, move |source| of_past(source.epoch))
     }
 
-    /// Up to where the archives of those epochs are the past of this one. `found` tells the revision that was found in an archive when it was read back, which
-    /// may exceed the claimed one.
+    /// Returns the last revision of each earlier epoch that is part of this epoch's history. `found` returns the
+    /// revision that verification found in a snapshot, which may be higher than the claimed one.
     #[must_use]
     pub fn bounds(&self, found: impl Fn(ArchiveId) -> Option<Revision>) -> Vec<(Epoch, Revision)> {
         let bound = |source: Source| source.revision.max(found(source.archive).unwrap_or_default());
         self.sources().map(|source| (source.epoch, bound(source))).collect()
     }
 
-    /// The archives that this epoch and earlier ones began with, and the one that it is to go on from.
+    /// Returns the snapshots that this and earlier epochs were restored from, and the pinned snapshot.
     pub fn named(&self) -> impl Iterator<Item = ArchiveId> {
         let past = self.history.iter().filter_map(|past| past.source);
         let sources = self.claim.source.into_iter().chain(past).map(|source| source.archive);
         sources.chain(self.pinned.map(|pinned| pinned.archive))
     }
 
-    /// Where this copy stands among those of its lineage. The epoch never falls while `seq` rises, so that `seq` alone
-    /// would do, if no object ever came back damaged or from an old copy of the store: then a later epoch still counts.
+    /// Returns the key that orders copies of one lineage. `seq` alone would normally do, because the epoch never
+    /// decreases. The epoch comes first so that a later epoch still wins if the object is damaged, or the store is
+    /// rolled back.
     #[must_use]
     pub fn version(&self) -> (Epoch, u64) {
         (self.epoch, self.seq)
     }
 
-    /// Whether this copy is newer than `other`: of the same lineage, in a later version. Two of one version are there only
-    /// where no store says which came first; then all prefer the same.
+    /// Returns whether this copy is a later version of the same lineage than `other`. Equal versions occur only when no
+    /// store ordered the writes; the nonce then breaks the tie identically on every node.
     #[must_use]
     pub fn is_newer_than(&self, other: &Self) -> bool {
         self.lineage == other.lineage && (self.version(), self.nonce) > (other.version(), other.nonce)
     }
 
-    /// Writes the object as JSON, with the owner's mark and, for people, token and cluster id.
+    /// Encodes the object as JSON with its owner mark, which derives from the gossip key. The cluster token and ID are
+    /// added for human readers.
     #[must_use]
     pub fn encode(&self, owner: &str) -> Vec<u8> {
         #[derive(Serialize)]
@@ -357,7 +347,7 @@ impl Lineage {
         serde_json::to_vec_pretty(&object).unwrap_or_default()
     }
 
-    /// Reads the object and the owner's mark. The caller judges the mark before it believes the rest.
+    /// Decodes the object and its owner mark. The caller must check the mark before trusting the object.
     pub fn decode(bytes: &[u8]) -> Result<(Self, String), DecodeError> {
         #[derive(Deserialize)]
         struct Format {
@@ -452,7 +442,7 @@ pub(crate) mod tests {
         assert_eq!((read, owner.as_str()), (lineage, "mark"));
     }
 
-    /// S22: what a newer e2d wrote is not guessed at.
+    /// S22: an object written by a newer e2d is rejected rather than partly interpreted.
     #[test]
     fn another_format_is_refused_before_anything_else_is_read() {
         let error = Lineage::decode(br#"{"format":2,"epoch":"seven"}"#).unwrap_err();
@@ -472,7 +462,7 @@ pub(crate) mod tests {
         assert!(matches!(Lineage::decode(&restore.encode("")), Err(DecodeError::Inconsistent(_))));
     }
 
-    /// S16: equal addresses in two epochs never share an id.
+    /// S16: members at the same address in two epochs never share an ID.
     #[test]
     fn an_epoch_gives_every_member_another_id() {
         let first = example();
@@ -510,7 +500,7 @@ pub(crate) mod tests {
         assert_eq!(lineage.history.last().map(|past| past.epoch), Some(Epoch(100)));
     }
 
-    /// S1: two copies of one version, which an old copy of the store lets arise, are told apart by all alike.
+    /// S1: a rolled-back store can produce two copies with the same version. Every node must order them the same way.
     #[test]
     fn of_two_copies_one_is_newer() {
         let (copy, other) = (example(), Lineage { nonce: Nonce(0x23), ..example() });

@@ -22,20 +22,17 @@ use std::time::Duration;
 
 /// How often a member polls the record. Three polls fit into [`TIMEOUT`].
 const MEMBER_POLL: Duration = Duration::from_secs(5);
-/// How often a challenger polls it while the result is open.
+/// How often a challenger polls the record while its challenge is pending.
 const CHALLENGER_POLL: Duration = Duration::from_secs(1);
 /// The size limit of both lists in the record.
 const MAX_ENTRIES: usize = 64;
 
-/// What this node does with one epoch's liveness record.
+/// This node's role in the challenge protocol for one epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Duty {
-    /// The epoch of the record.
     pub epoch: Epoch,
-    /// Its etcd cluster.
     pub cluster: ClusterId,
-    /// This node.
     pub node: NodeId,
     /// Whether this node is a member, and so answers challenges.
     pub answers: bool,
@@ -47,7 +44,7 @@ pub struct Duty {
     pub every: Duration,
 }
 
-/// Returns `None` if this node need not poll a record.
+/// Returns this node's role in the challenge protocol; `None` if it need not poll the liveness record.
 #[must_use]
 pub fn duty(world: &World) -> Option<Duty> {
     let lineage = world.lineage().filter(|_| world.policy.has_store && !world.stopping)?;

@@ -17,101 +17,95 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The only format of the three files that this version writes and reads.
+/// The only format version of the three files that this release reads and writes.
 pub const FORMAT: u32 = 1;
-/// The largest of these files that is read, in bytes.
+/// The size limit for reading one of these files.
 pub const MAX_SIZE_BYTES: usize = 1024 * 1024;
-/// How many earlier ids of one disk are told to others.
+/// How many retired node IDs a disk keeps and gossips.
 pub const FORMER_IDS: usize = 16;
 
-/// Who a disk is.
+/// The contents of the `identity` file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Identity {
-    /// Random, made with the data directory.
+    /// Generated randomly when the data directory is first used.
     pub node: NodeId,
-    /// The machine's own id when the identity was made (`/etc/machine-id`); a label for proofs, no
-    /// identity.
+    /// The host's `/etc/machine-id` when the node ID was created. It serves as evidence only, and does not identify the
+    /// node.
     pub machine: String,
-    /// Whether the data directory was a mount of its own then.
+    /// Whether the data directory was a separate mount at that time.
     pub mounted: bool,
-    /// The ids that this disk had and gave up, oldest first: the word "abandoned", kept for ever, at
-    /// most [`FORMER_IDS`].
+    /// The node IDs that this disk has retired, oldest first, up to [`FORMER_IDS`]. They do not expire.
     #[serde(default)]
     pub former: Vec<NodeId>,
 }
 
-/// A node's part in its lineage.
+/// A node's role in its lineage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Phase {
-    /// No data, no promise.
+    /// The node has no data and has not committed to any epoch.
     #[default]
     Empty,
-    /// Promised to found the claimed epoch; etcd has not run in it yet.
+    /// The node has committed to being an initial member of the claimed epoch, and is not yet a regular member.
     Founding,
-    /// Invited as a learner; etcd has not run yet.
+    /// The node has accepted an invitation as a learner, and its etcd has not responded yet.
     Joining,
     /// etcd has run, or may have run, as a member.
     Member,
-    /// Promised not to run this epoch before a newer live version of it is read.
+    /// The node has committed not to start etcd in this epoch until it reads a newer, live lineage object.
     Sealed,
-    /// Gave its identity up; its data is on its way to quarantine.
+    /// The node has retired its ID, and its data is about to be quarantined.
     Abandoned,
 }
 
-/// The file `state`.
+/// The contents of the `state` file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct State {
-    /// Where this disk stands.
     pub phase: Phase,
-    /// The epoch it belongs to; `None` while empty.
+    /// The epoch, cluster and member that this disk belongs to; `None` while it is empty.
     pub place: Option<Place>,
-    /// Counts the starts of etcd on this disk.
+    /// The start counter, which is incremented before each start of etcd on this disk.
     pub start: u64,
-    /// Whether etcd may have run at this place: data that is missing then is lost, not late.
+    /// Whether etcd may have run as this member. If so, missing data was lost, rather than not written yet.
     #[serde(default)]
     pub ran: bool,
     /// Whether clients may have been served in this epoch.
     pub opened: bool,
-    /// The `seq` of the lineage object that the seal was made under.
+    /// The `seq` of the lineage object at which the disk was sealed.
     pub seal: Option<u64>,
-    /// Promises made for a birth without a store, oldest first.
+    /// The bootstrap votes cast in a cluster without a backup store, oldest first.
     #[serde(default)]
     pub vows: Vec<Vow>,
-    /// Where other members reached this disk's etcd when it last answered: another machine with this disk, or another
-    /// address, is known by it. etcd's own list may name the machine in another way.
+    /// This disk's peer URL when its etcd last responded. A different URL reveals a copied or moved disk. etcd's member
+    /// list cannot replace it, because that list may use another name for the same host.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<String>,
-    /// Why the identity was given up, with the values that it rests on; written together with
-    /// [`Phase::Abandoned`], and what the data's quarantine rests on later. With [`Phase::Member`], it records that
-    /// the member was fenced while it had quorum, so that only an operator may give up its data.
+    /// With [`Phase::Abandoned`], why the node ID was retired, including the observed values. The quarantine later
+    /// cites it as evidence. With [`Phase::Member`], it records that the member was fenced while it had quorum, so that
+    /// only an operator may discard its data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub because: Option<String>,
 }
 
-/// Which etcd cluster a disk's data belongs to.
+/// The etcd cluster and member that a disk's data belongs to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Place {
-    /// The lineage.
     pub lineage: LineageId,
-    /// Its epoch.
     pub epoch: Epoch,
-    /// The claim that founded the epoch.
+    /// The nonce of the claim that started the epoch.
     pub claim: Nonce,
-    /// etcd's cluster.
     pub cluster: ClusterId,
-    /// This disk's raft id in it.
     pub member: MemberId,
-    /// What was restored, if anything was.
+    /// The snapshot that this member restored, if any.
     pub archive: Option<ArchiveId>,
 }
 
-/// How far a node was heard to have come, by its own words.
+/// The furthest position that a peer has reported about itself. It is used to detect a rollback of the peer's disk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Heard {
-    /// Its count of starts.
+    /// The highest start counter.
     pub start: u64,
-    /// The process that told it, so that one start told twice is not taken for two disks.
+    /// The process that reported `start`, so that a repeated report is not mistaken for a second copy of the disk.
     pub boot: Option<BootId>,
     /// The highest raft term.
     pub term: u64,
@@ -119,25 +113,25 @@ pub struct Heard {
     pub index: u64,
 }
 
-/// The file `seen`.
+/// The contents of the `seen` file: the cluster as this node last knew it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recall {
-    /// The newest copy of the lineage object that was read or heard.
+    /// The newest copy of the lineage object, from the backup store or from gossip.
     pub lineage: Option<Lineage>,
-    /// The members that this node's etcd last listed, or the founders.
+    /// The members that the local etcd last listed, or else the initial members.
     #[serde(default)]
     pub members: Vec<Recorded>,
-    /// The version of the lineage object, epoch and `seq`, that was known when they were listed: what a newer one records
-    /// is newer.
+    /// The epoch and `seq` of the lineage object when `members` was saved. The member list in a later lineage object
+    /// takes precedence.
     #[serde(default)]
     pub listed: (Epoch, u64),
-    /// Where gossip last reached each node.
+    /// The last known gossip address of each node.
     #[serde(default)]
     pub addresses: BTreeMap<NodeId, String>,
-    /// How far each node had come.
+    /// The furthest position that each node has reported.
     #[serde(default)]
     pub heard: BTreeMap<NodeId, Heard>,
-    /// The identity that was given up to resync a crash-looping etcd. Cleared once etcd serves again.
+    /// The node ID that was retired to resync a crash-looping etcd. Cleared once etcd serves again.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resync: Option<NodeId>,
     /// The etcd release that last ran stably on this disk.
@@ -146,16 +140,17 @@ pub struct Recall {
 }
 
 impl Recall {
-    /// The members as this disk last heard of them: as etcd listed them, else as the lineage records them.
+    /// Returns the last known members: etcd's list if one was saved, else the lineage object's.
     #[must_use]
     pub fn last_members(&self) -> &[Recorded] {
         let recorded = || self.lineage.as_ref().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
         if self.members.is_empty() { recorded() } else { &self.members }
     }
 
-    /// Keeps what is higher of what was known and what `node` says of itself now.
+    /// Merges a position that `node` reports about itself, keeping the maximum of each value.
     ///
-    /// A boot is only kept with the start that it told: it serves to know one start heard twice.
+    /// The boot ID changes only with the start counter, because it identifies the process that first reported that
+    /// counter.
     pub fn hear(&mut self, node: NodeId, now: Heard) {
         let known = self.heard.entry(node).or_default();
         if now.start > known.start {
@@ -165,13 +160,12 @@ impl Recall {
     }
 }
 
-/// Why a file of ours cannot be used. It was left as it is.
+/// One of e2d's state files cannot be decoded. The file is left unchanged.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// Larger than [`MAX_SIZE_BYTES`].
     #[error("too large: {0} bytes (limit {MAX_SIZE_BYTES})")]
     TooLarge(usize),
-    /// Damaged.
     #[error("damaged: {0}")]
     Malformed(String),
     /// Written by a newer e2d.
@@ -186,7 +180,7 @@ struct File<T> {
     content: T,
 }
 
-/// Writes one of the three files.
+/// Encodes one of the three files as JSON, with its format version.
 #[must_use]
 pub fn encode<T: Serialize>(content: &T) -> Vec<u8> {
     let mut bytes = serde_json::to_vec_pretty(&File { format: FORMAT, content }).unwrap_or_default();
@@ -194,7 +188,7 @@ pub fn encode<T: Serialize>(content: &T) -> Vec<u8> {
     bytes
 }
 
-/// Reads one of the three files.
+/// Decodes one of the three files, after checking its size and format version.
 pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
     #[derive(Deserialize)]
     struct Format {
@@ -241,7 +235,7 @@ mod tests {
         assert!(matches!(decode::<State>(b""), Err(DecodeError::Malformed(_))));
     }
 
-    /// S11: what was heard only rises, and the boot stays with the start that it told.
+    /// S11: a peer's recorded position only increases, and the boot ID stays with the start counter that it reported.
     #[test]
     fn hearing_never_forgets() {
         let mut recall = Recall::default();

@@ -39,136 +39,127 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// A value and the moment at which it was observed.
+/// A value and the time at which it was observed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Seen<T> {
-    /// What was observed.
     pub value: T,
-    /// When.
     pub at: Moment,
 }
 
 impl<T> Seen<T> {
-    /// The value, if it is not older than `bound`.
+    /// Returns the value if it is no older than `bound`.
     #[must_use]
     pub fn fresh(&self, now: Moment, bound: Duration) -> Option<&T> {
         (now.since(self.at) <= bound).then_some(&self.value)
     }
 }
 
-/// A failed act, for backing off.
+/// The recent failures of one kind of action, for retry backoff.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failure {
-    /// How often in a row.
+    /// The number of consecutive failures.
     pub count: u32,
-    /// When last.
+    /// The time of the last failure.
     pub at: Moment,
-    /// What was said.
+    /// The last error message.
     pub message: String,
 }
 
-/// An operator's order to change nothing by itself.
+/// An active operator hold, which suspends automatic actions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hold {
-    /// Why.
     pub reason: String,
-    /// How much longer.
     pub remaining: Duration,
 }
 
-/// All that a node knows at one moment.
+/// Everything that a node knows at one moment. This is the planner's only input.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct World {
-    /// Now.
     pub now: Moment,
-    /// 32 bytes that nobody has used yet, for ids and nonces.
+    /// Fresh random bytes for IDs and nonces.
     pub entropy: [u8; 32],
-    /// What the operator set.
+    /// The node's configuration.
     pub policy: Policy,
-    /// This node.
     pub me: Me,
-    /// Who this disk is; `None` when it was never used.
+    /// The `identity` file; `None` if the disk has never been used.
     pub identity: Option<Identity>,
-    /// Its part in its lineage, as it stands on the disk.
+    /// This node's role in its lineage, as persisted in the `state` file.
     pub state: State,
-    /// What it must not forget of others, as it stands on the disk.
+    /// The last known cluster state, as persisted in the `seen` file.
     pub recall: Recall,
-    /// The data directory; `None` until it was looked at.
+    /// The contents of the data directory; `None` until it has been inspected.
     pub data: Option<DataDir>,
-    /// How many bytes are free on its file system; `None` while that is not known.
+    /// The free space on the data directory's file system; `None` while unknown.
     pub free_bytes: Option<u64>,
-    /// Our etcd.
+    /// The local etcd.
     pub etcd: Etcd,
-    /// The last look at the store that showed something.
+    /// The last successful poll of the backup store.
     pub store: Option<Seen<StoreView>>,
-    /// Which lineage the store shows, or that it shows none, and since when all looks have shown the same.
+    /// The lineage in the backup store, or its absence, and since when every successful poll has shown the same.
     pub store_shows: Option<Seen<Option<LineageId>>>,
-    /// The lineage that the store last showed to this run, if it ever showed one: it may show none by now.
+    /// The last lineage that this process saw in the backup store, even if its object has since disappeared.
     pub store_showed: Option<LineageId>,
-    /// Whether the store has shown this run a lineage that was not paused.
+    /// Whether this process has seen a lineage object that was not paused in the backup store.
     pub store_showed_life: bool,
-    /// Whether this node has written, or tried to, since that look.
+    /// Whether this node has written to the backup store, or tried to, since the last poll.
     pub store_is_outdated: bool,
-    /// What went wrong at the last look, if it failed; a look that shows something clears it.
+    /// The error of the last store poll. A successful poll clears it.
     pub trouble: Option<Seen<Trouble>>,
-    /// Since when gossip has been listening.
+    /// When gossip started under the current node ID.
     pub listening_since: Moment,
-    /// When the copy in `recall` came to be known.
+    /// When this process learned of the lineage object version in `recall`.
     pub lineage_since: Moment,
-    /// The newest lineage copy that each peer told.
+    /// The newest copy of the lineage object that each peer has gossiped.
     pub copies: BTreeMap<NodeId, Lineage>,
-    /// The other nodes, by disk.
     pub peers: BTreeMap<NodeId, Peer>,
-    /// Machines that the cloud says are gone for good, by its names for them, and since when this run knows that.
+    /// The instances that the cloud reports as terminated, by instance ID, and when this process learned of each.
     pub ended: BTreeMap<String, Moment>,
-    /// Another machine speaks with our node id, at this address.
+    /// The address of another machine that gossips with this node's ID.
     pub clone_at: Option<SocketAddr>,
-    /// The answers to our questions before a start.
+    /// The startup check in progress.
     pub interview: Option<Interview>,
-    /// The count of starts that this run of the process raised last.
+    /// The start counter that this process has persisted for the next start of etcd.
     pub raised: Option<u64>,
-    /// The claim that this run of the process promised to found, while nobody could have started yet.
+    /// The claim that this process committed to while the epoch was still forming, so that no member can have started
+    /// yet.
     pub promised: Option<Nonce>,
-    /// This run started etcd on an empty directory, at this claim's place, and has seen no data in it
-    /// since: etcd ended before it wrote anything.
+    /// The claim under which this process started etcd on an empty directory. It is cleared once data appears, so if it
+    /// is set after an exit, etcd wrote nothing.
     pub launched: Option<Nonce>,
-    /// When the file `seen` was last written by this run.
+    /// When this process last wrote the `seen` file.
     pub recalled_at: Option<Moment>,
-    /// Which node each learner that we added is for.
+    /// The learners that this process added, each with its node and the time of the addition.
     pub sponsored: BTreeMap<MemberId, (NodeId, Moment)>,
-    /// How many bytes of a restore are done, while one goes on.
+    /// How many bytes the running restore has written, if there is one.
     pub restored_bytes: Option<u64>,
-    /// When a restore by this run last began, got on, or ended.
+    /// When a restore by this process last started, made progress or finished.
     pub progressed_at: Option<Moment>,
-    /// Acts that failed lately.
+    /// Recent failures, by kind of action.
     pub failures: BTreeMap<Kind, Failure>,
-    /// The newest archive that this process took, and when.
+    /// The revision and time of the last snapshot that this process took.
     pub archived: Option<Seen<Revision>>,
-    /// The revision at which the record of changes had to begin anew, because what came before was compacted, or is not what was recorded: no older archive
-    /// leads to what follows.
+    /// The revision at which the delta chain had to restart, because earlier revisions were compacted or do not match
+    /// the stored deltas. No older snapshot connects to the deltas after it.
     pub record_begins: Option<Revision>,
-    /// When this process last deleted what no rule keeps.
+    /// When this process last pruned backups.
     pub pruned_at: Option<Moment>,
-    /// What this process has done for the members' databases.
     pub upkeep: Upkeep,
-    /// An operator's order to change nothing.
     pub hold: Option<Hold>,
-    /// Whether this process was told to stop.
+    /// Whether e2d has been asked to shut down.
     pub stopping: bool,
     /// What EC2 reports about the other instances.
     pub cloud: Cloud,
-    /// The notice that this instance is being terminated: when it came, and how long etcd may keep serving.
+    /// The termination notice of this instance: when it arrived, and how long etcd may keep serving.
     pub terminating: Option<Seen<Duration>>,
     /// Recent failures of the local etcd.
     pub crashes: Crashes,
-    /// The installed etcd binaries.
     pub binaries: Binaries,
     /// Challenges, fencing and the comparison of a final snapshot with the deltas.
     pub epoch_end: EpochEnd,
 }
 
 impl World {
-    /// The world of a process that has just started: what its disk says, and nothing else.
+    /// Creates the world of a process that has just started, from its configuration and state files only.
     #[must_use]
     pub fn new(now: Moment, policy: Policy, me: Me, identity: Option<Identity>, state: State, recall: Recall) -> Self {
         Self {
@@ -217,8 +208,8 @@ impl World {
         }
     }
 
-    /// The newest copy of the lineage object that this node knows *durably*: no decision rests on
-    /// one that a crash would make it forget.
+    /// Returns the newest *persisted* copy of the lineage object, so that no decision depends on a copy that a crash
+    /// could lose.
     #[must_use]
     pub fn lineage(&self) -> Option<&Lineage> {
         self.recall.lineage.as_ref()
@@ -237,49 +228,50 @@ impl World {
         self.layout().and_then(|layout| layout.size).unwrap_or(self.policy.size)
     }
 
-    /// This disk, once it has an identity.
+    /// Returns this node's ID, once it has one.
     #[must_use]
     pub fn node(&self) -> Option<NodeId> {
         self.identity.as_ref().map(|identity| identity.node)
     }
 
-    /// The name that our etcd runs under: the label, then the node id, so that every member list
-    /// says which disk is meant.
+    /// Returns the local etcd's member name: the label followed by the node ID, so that etcd's member list identifies
+    /// each member's disk.
     #[must_use]
     pub fn name(&self) -> String {
         self.node().map_or_else(|| self.me.label.clone(), |node| format!("{}-{node}", self.me.label))
     }
 
-    /// The nodes that gossip holds alive, without ourselves.
+    /// Returns the peers that gossip considers alive.
     pub fn visible(&self) -> impl Iterator<Item = (NodeId, &Peer)> {
         self.peers.iter().filter(|(_, peer)| peer.alive).map(|(node, peer)| (*node, peer))
     }
 
-    /// The words of the visible nodes.
+    /// Returns the gossiped state of each live peer that has published one.
     pub fn words(&self) -> impl Iterator<Item = (NodeId, &Word)> {
         self.visible().filter_map(|(node, peer)| Some((node, peer.word.as_ref()?)))
     }
 
-    /// The lineage object as *this* node read it from the store, if that is fresh.
+    /// Returns the lineage object from this node's own read of the backup store, if that read is current.
     #[must_use]
     pub fn stored(&self) -> Option<&(Lineage, Version)> {
         self.store_view()?.lineage.as_ref()
     }
 
-    /// The last look at the store, if no later look has failed, and looks still come.
+    /// Returns the last poll of the backup store, unless it has expired, a later poll failed, or this node may have
+    /// written to the store since.
     #[must_use]
     pub fn store_view(&self) -> Option<&StoreView> {
         if self.store_is_outdated { None } else { self.last_store_view() }
     }
 
-    /// The same, but for what this node itself may have written since: enough to tell others.
+    /// Like `store_view`, but ignores this node's own later writes. This is accurate enough to report to peers.
     #[must_use]
     pub fn last_store_view(&self) -> Option<&StoreView> {
         let seen = self.store.as_ref().filter(|_| self.trouble.is_none())?;
         seen.fresh(self.now, self.policy.store_ttl)
     }
 
-    /// Whether our etcd runs.
+    /// Returns whether the local etcd is open to clients, or `None` if it is not running.
     #[must_use]
     pub fn runs(&self) -> Option<Gate> {
         match self.etcd.process {
@@ -288,38 +280,38 @@ impl World {
         }
     }
 
-    /// Our etcd's status, if it answered lately.
+    /// Returns the local etcd's status, if it responded recently.
     #[must_use]
     pub fn status(&self) -> Option<&Status> {
         self.runs()?;
         self.etcd.status.as_ref()?.fresh(self.now, self.policy.observation_ttl)
     }
 
-    /// How large our etcd's database is, if it said so lately.
+    /// Returns the local etcd's database size, if it was reported recently.
     #[must_use]
     pub fn space(&self) -> Option<Space> {
         self.runs()?;
         self.etcd.space.as_ref()?.fresh(self.now, self.policy.observation_ttl).copied()
     }
 
-    /// The members, if a linearizable list came lately: nobody else can have changed them since but
-    /// through the same log.
+    /// Returns etcd's member list, if it was recently read linearizably. Any later change has to go through the same
+    /// raft log.
     #[must_use]
     pub fn members(&self) -> Option<&[Member]> {
         self.runs()?;
         let members = self.etcd.members.as_ref()?.fresh(self.now, self.policy.observation_ttl)?;
-        // No cluster is without members: an empty list is no list.
+        // A cluster always has members, so an empty list counts as unknown.
         (!members.is_empty()).then_some(members.as_slice())
     }
 
-    /// Whether a linearizable read through our etcd worked lately.
+    /// Returns whether a linearizable read through the local etcd succeeded recently.
     #[must_use]
     pub fn serves(&self) -> bool {
         self.runs().is_some() && self.etcd.read_at.is_some_and(|at| self.now.since(at) <= self.policy.observation_ttl)
     }
 
-    /// Whether our etcd was the raft leader at its last answer, and serves: then this node acts for
-    /// the cluster.
+    /// Returns whether the local etcd serves and last reported itself as the leader. This node then acts for the
+    /// cluster.
     #[must_use]
     pub fn leads(&self) -> bool {
         let me = self.state.place.map(|place| place.member);

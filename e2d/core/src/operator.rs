@@ -61,9 +61,7 @@ pub enum Refused {
     /// The epoch's state does not allow the request.
     #[error("epoch {epoch} is {state}")]
     Stands {
-        /// The epoch.
         epoch: Epoch,
-        /// Its state.
         state: LineageState,
     },
     /// This node knows no such snapshot.
@@ -83,7 +81,7 @@ pub enum Refused {
     /// A precondition of a resize or drain.
     #[error(transparent)]
     Resize(#[from] crate::resize::Refusal),
-    /// The local data does not block an abandoned restore.
+    /// The local data neither blocks an abandoned restore nor is kept after fencing.
     #[error("this node reports neither RestoreAbandoned nor FencedWithWrites, so its data stays; see `e2d status`")]
     NotAbandoned,
     /// The backup that would replace the local data may not be restorable.
@@ -92,7 +90,6 @@ pub enum Refused {
                  snapshot verify`, or choose another backup with `e2d restore --cluster`"
     )]
     Unrestorable {
-        /// The snapshot.
         snapshot: ArchiveId,
         /// The revision to restore.
         revision: Revision,
@@ -188,7 +185,6 @@ pub enum Will {
     Recover,
     /// Restore a snapshot.
     Restore {
-        /// The snapshot.
         archive: ArchiveId,
         /// The revision to replay deltas to; `None` replays all.
         revision: Option<Revision>,
@@ -198,7 +194,7 @@ pub enum Will {
 /// The maximum age of the store read behind a request. Snapshots in an older one may have been deleted.
 const MAX_READ_AGE: Duration = Duration::from_secs(5);
 
-/// Plans the lineage write that makes all nodes carry out a request. `lost` are the members that the operator `by`
+/// Plans the lineage write that makes all nodes execute a request. `lost` are the members that the operator `by`
 /// declares permanently lost.
 pub fn end(world: &World, will: Will, lost: &[MemberId], by: &str) -> Result<Action, Refused> {
     if !world.policy.has_store {

@@ -108,11 +108,11 @@ const DRILL: &[Decision] = &[("drill", drill::consider)];
 pub enum Track {
     /// This node's own disk and etcd.
     Node,
-    /// The cluster's list of members.
+    /// Membership changes and database maintenance.
     Members,
-    /// The backup.
+    /// Snapshots and pruning.
     Backup,
-    /// The drill.
+    /// Restore drills.
     Drill,
 }
 

@@ -1,4 +1,4 @@
-//! Read-only questions about the world that several decisions share. Nothing here returns an action.
+//! Read-only queries on the `World` that several decisions share. Nothing here returns an action.
 
 pub(crate) mod backup;
 pub(crate) mod candidates;

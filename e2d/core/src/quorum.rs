@@ -1,21 +1,20 @@
 //! Quorum arithmetic. Majorities are computed only here.
 
-/// The smallest number that is more than half of `voters`. Zero voters have no majority: the result
-/// is 1, which nothing reaches.
+/// Returns the smallest number that is more than half of `voters`. For zero voters it returns 1, which is never
+/// reached.
 #[must_use]
 pub fn majority(voters: usize) -> usize {
     voters / 2 + 1
 }
 
-/// Whether `present` of `voters` can commit.
+/// Returns whether `present` of `voters` form a quorum.
 #[must_use]
 pub fn reached(present: usize, voters: usize) -> bool {
     voters > 0 && present >= majority(voters)
 }
 
-/// The record rule: with `outside` of `voters` not in the lineage object's record, does every
-/// majority of the voters still meet the record? Then no cluster can go on that the record's proofs
-/// of death do not cover.
+/// Returns whether every majority of `voters` includes a member of the stored member list, given that `outside` voters
+/// are not in that list. If so, proving all stored members lost also proves that the cluster has no quorum.
 #[must_use]
 pub fn record_covers(outside: usize, voters: usize) -> bool {
     voters > 0 && outside < majority(voters)
@@ -31,7 +30,7 @@ mod tests {
         assert!(reached(2, 3) && !reached(1, 3) && !reached(0, 0));
     }
 
-    /// S1: a majority without a recorded member must be impossible exactly when the rule allows.
+    /// S1: the check passes exactly when the voters outside the stored member list cannot form a majority.
     #[test]
     fn the_record_rule_is_about_majorities_outside_the_record() {
         for voters in 1..8 {

@@ -8,13 +8,13 @@
 use crate::id::{ClusterId, Epoch, LineageId, MemberId, Nonce};
 use aws_lc_rs::digest;
 
-/// The token a cluster is founded with: `e2d-<lineage>-<epoch>-<claim nonce>`.
+/// Returns the `--initial-cluster-token`: `e2d-<lineage>-<epoch>-<claim nonce>`.
 #[must_use]
 pub fn token(lineage: LineageId, epoch: Epoch, claim: Nonce) -> String {
     format!("e2d-{lineage}-{epoch}-{claim}")
 }
 
-/// The raft id of a founder with these peer URLs, in a cluster founded with this token.
+/// Returns the ID that etcd gives an initial member with these peer URLs and this cluster token.
 #[must_use]
 pub fn founder(peer_urls: &[&str], token: &str) -> MemberId {
     let mut sorted = peer_urls.to_vec();
@@ -24,7 +24,7 @@ pub fn founder(peer_urls: &[&str], token: &str) -> MemberId {
     MemberId(first_eight(text.as_bytes()))
 }
 
-/// The id of the cluster that exactly these members found.
+/// Returns the ID that etcd gives a cluster with exactly these initial members.
 #[must_use]
 pub fn cluster(founders: &[MemberId]) -> ClusterId {
     let mut sorted = founders.to_vec();
@@ -42,7 +42,7 @@ fn first_eight(bytes: &[u8]) -> u64 {
 mod tests {
     use super::*;
 
-    /// Seen on etcd 3.4.23, started with these names, URLs and token.
+    /// The expected IDs come from etcd 3.4.23, started with these URLs and this token.
     #[test]
     fn ids_are_those_of_a_real_etcd() {
         let members = ["http://127.0.0.1:12380", "http://127.0.0.1:22380"].map(|url| founder(&[url], "e2d-test"));

@@ -26,9 +26,7 @@ pub enum Reason {
     DataUnreadable(String),
     /// The adopted data belongs to another cluster than the lineage.
     OtherClusterKnown {
-        /// The cluster of the data.
         disk: ClusterId,
-        /// The cluster of the lineage.
         known: ClusterId,
     },
     /// An empty node's data directory holds etcd data.
@@ -39,7 +37,7 @@ pub enum Reason {
     StoreTrouble(String),
     /// The store has backups but no lineage object, so their cluster may still be running.
     BackupsWithoutLineage,
-    /// The store has backups from another tool, and no import was requested.
+    /// The store has backups from Go e2d or another tool, and no import was requested.
     OldBackups,
     /// Too few nodes are available.
     NodesMissing {
@@ -60,9 +58,7 @@ pub enum Reason {
     FoundersMissing(Vec<NodeId>),
     /// The etcd leader is running, but its e2d is down.
     LeaderUnattended {
-        /// The leader.
         leader: MemberId,
-        /// Its node.
         node: NodeId,
     },
     /// The store belongs to another lineage.
@@ -94,12 +90,11 @@ pub enum Reason {
     },
     /// Other nodes are forming an epoch.
     ClaimUnderWay {
-        /// The epoch.
         epoch: Epoch,
         /// Time until a stalled claim is replaced.
         patience: Duration,
     },
-    /// Recorded members that are not confirmed lost.
+    /// Stored members that are not confirmed lost.
     NotProvedGone(Vec<String>),
     /// A node still has data of the epoch that would end.
     EpochHasData(NodeId),
@@ -139,9 +134,7 @@ pub enum Reason {
     ArchiveClosed(ClosedArchive),
     /// The epoch's state does not allow the next step.
     LineageStands {
-        /// The epoch.
         epoch: Epoch,
-        /// Its state.
         state: LineageState,
     },
     /// A newer epoch is not live yet, so the local data is kept.
@@ -150,7 +143,6 @@ pub enum Reason {
     NewerEpochKnown {
         /// The peer.
         witness: NodeId,
-        /// The epoch.
         epoch: Epoch,
         /// Its state according to the peer.
         state: LineageState,
@@ -184,7 +176,6 @@ pub enum Reason {
     Elsewhere(String),
     /// A snapshot is newer than the disk, and there is no quorum to resync from.
     ArchiveIsAhead {
-        /// The snapshot.
         archive: ArchiveId,
         /// The snapshot's raft index.
         further: u64,
@@ -225,7 +216,6 @@ pub enum Reason {
     OthersReopen,
     /// A member is unreachable but not confirmed dead.
     DeathNotProved {
-        /// The member.
         member: MemberId,
         /// The missing evidence.
         missing: String,
@@ -266,9 +256,8 @@ pub enum Reason {
     ProgressUnknown(MemberId),
     /// One member's state blocks defragmentation.
     NotDefragmented {
-        /// The member.
         member: MemberId,
-        /// Its state.
+        /// Describes the member's state.
         because: String,
     },
     /// A slow defragmentation postpones the next until writes stop.
@@ -282,7 +271,6 @@ pub enum Reason {
     SpaceIsFreed,
     /// Live data fills a member's quota.
     QuotaUsedUp {
-        /// The member.
         member: MemberId,
         /// Its database size and quota.
         space: Space,
@@ -291,16 +279,13 @@ pub enum Reason {
     NoDrillWithout(MemberId),
     /// There is too little disk space for a restore drill.
     NoRoomToRestore {
-        /// Required space.
         needed_bytes: u64,
-        /// Free space.
         free_bytes: u64,
     },
     /// etcd's member list was read before the stored one that it would replace.
     ListTooOld,
     /// An action failed and will be retried.
     Backoff {
-        /// The error.
         message: String,
         /// Time until the retry.
         remaining: Duration,
@@ -322,7 +307,7 @@ pub enum Reason {
         snapshot: ArchiveId,
         /// The point that should be restored.
         wanted: (Epoch, Revision),
-        /// The point that the sound backups reach.
+        /// The point that the undamaged backups reach.
         left: Option<(Epoch, Revision)>,
     },
     /// A change of the etcd version is running, blocked or refused.

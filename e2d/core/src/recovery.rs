@@ -1,4 +1,4 @@
-//! Works out the recovery request that would end an outage, for `e2d status` to suggest (S21). Makes no decisions.
+//! Computes the recovery request that would end an outage, for `e2d status` to suggest (S21). It makes no decisions.
 
 use crate::ending::Next;
 use crate::id::{MemberId, Revision};

@@ -6,9 +6,8 @@ use std::fmt;
 /// One decision's verdict.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// The decision's name, which is also its module's.
+    /// The decision's name in reports.
     pub decision: &'static str,
-    /// Its verdict.
     pub verdict: Verdict,
 }
 

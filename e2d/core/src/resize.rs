@@ -1,6 +1,6 @@
 //! The requests of `e2d resize` and `e2d drain`, their preview and their refusals.
 //!
-//! [`crate::operator::resize`] validates a request, and [`crate::plan::resize`] carries it out.
+//! [`crate::operator::resize`] validates a request, and [`crate::plan::resize`] executes it.
 
 use crate::code::Code;
 use crate::id::{MemberId, NodeId};
@@ -87,13 +87,12 @@ pub enum Refusal {
     /// Another request is unfinished.
     #[error("a {0}, is in progress; wait for it, or revert it with `{revert}`", revert = revert(.0))]
     InProgress(Pending),
-    /// The only member has changed its address, which mattered to no peer so far.
+    /// The only member has changed its address, which did not matter while it had no peers.
     #[error(
         "etcd lists its member at {listed}, where new members cannot reach it; run `etcdctl member update {member} \
          --peer-urls={actual}`"
     )]
     StalePeerUrl {
-        /// The member.
         member: MemberId,
         /// Its URL in etcd's member list.
         listed: String,

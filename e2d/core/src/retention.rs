@@ -12,32 +12,31 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-/// How many verified archives are kept whatever their age.
+/// How many of the latest verified snapshots are kept regardless of age.
 const ALWAYS: usize = 3;
-/// How many are kept that are newer than the newest verified one, and not verified.
+/// How many unverified snapshots are kept that are newer than the latest verified one.
 const UNVERIFIED: usize = 2;
 
 const HOUR: Duration = Duration::from_hours(1);
 const DAY: Duration = Duration::from_hours(24);
 
-/// How many backups are kept of which age.
+/// The retention schedule: how many snapshots are kept at each age.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rules {
-    /// The rules, youngest age first. What is older than the last says goes.
+    /// The tiers in order of increasing age. Snapshots older than the last tier expire.
     pub steps: Vec<Step>,
 }
 
-/// Up to an age, one backup is kept for each span of time.
+/// One retention tier: up to `age`, one snapshot is kept per `every`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// Up to this age.
     pub age: Duration,
-    /// One for each such span; zero: all.
+    /// Zero keeps all snapshots.
     pub every: Duration,
 }
 
 impl Default for Rules {
-    /// All for a day, one an hour for a week, one a day for 30 days, one a week for a year.
+    /// Keeps all snapshots for a day, hourly ones for a week, daily ones for 30 days and weekly ones for a year.
     fn default() -> Self {
         let step = |days: u32, every| Step { age: DAY * days, every };
         Self { steps: vec![step(1, Duration::ZERO), step(7, HOUR), step(30, DAY), step(365, DAY * 7)] }
@@ -45,7 +44,7 @@ impl Default for Rules {
 }
 
 impl Rules {
-    /// The same, and nothing older than this.
+    /// Returns these rules, limited so that they keep nothing older than `age`.
     #[must_use]
     pub fn capped(mut self, age: Duration) -> Self {
         let last = self.steps.iter().position(|step| step.age >= age);
@@ -56,44 +55,39 @@ impl Rules {
         self
     }
 
-    /// For how long everything is kept.
+    /// Returns the age up to which all backups are kept.
     #[must_use]
     pub fn everything(&self) -> Duration {
         self.steps.iter().find(|step| step.every.is_zero()).map_or(Duration::ZERO, |step| step.age)
     }
 }
 
-/// An archive as retention sees it.
+/// The properties of a snapshot that retention uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Kept {
-    /// Which.
     pub id: ArchiveId,
-    /// The epoch it was taken in.
     pub epoch: Epoch,
-    /// The revision it holds.
     pub revision: Revision,
-    /// When it was taken, in seconds since 1970, by its taker's clock.
+    /// When it was taken, in Unix seconds, by the clock of the node that took it.
     pub taken_at: i64,
-    /// Whether it was verified.
     pub verified: bool,
-    /// Whether no restore takes it: it is damaged, or a pause that was taken back has left it.
+    /// Whether no restore would use it: it is damaged, or is the final snapshot of a cancelled pause.
     pub unusable: bool,
 }
 
-/// Recorded changes as retention sees them.
+/// The properties of a delta that retention uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Recorded {
-    /// The epoch of their cluster.
     pub epoch: Epoch,
-    /// The revision before the first.
+    /// The revision before the delta's first.
     pub follows: Revision,
-    /// The last revision.
+    /// The delta's last revision.
     pub last: Revision,
-    /// When the last was known, in seconds since 1970.
+    /// When its last revision was observed, in Unix seconds.
     pub written_at: i64,
 }
 
-/// The archives that may go, all of one lineage.
+/// Returns the snapshots that may be deleted. All given snapshots must belong to one lineage.
 #[must_use]
 pub fn superfluous(archives: &[Kept], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<ArchiveId> {
     let floor = floor(archives);
@@ -107,7 +101,7 @@ pub fn superfluous(archives: &[Kept], lineage: &Lineage, now: i64, rules: &Rules
         let is_newest = place(kept) >= floor && !spare.contains(&kept.id);
         is_needed || is_newest || kept.epoch > lineage.epoch
     };
-    // The newest of each span, and a verified one before any other.
+    // Keep one snapshot per tier and time bucket: a verified one if possible, then the newest.
     let mut best: BTreeMap<(usize, i64), (bool, i64, ArchiveId)> = BTreeMap::new();
     let span = |kept: &Kept| {
         let (place, step) = rules.steps.iter().enumerate().find(|(_, step)| age(now, kept.taken_at) <= step.age)?;
@@ -129,14 +123,15 @@ pub fn superfluous(archives: &[Kept], lineage: &Lineage, now: i64, rules: &Rules
     archives.iter().filter(|kept| !must_stay(kept)).filter(is_superfluous).map(|kept| kept.id).collect()
 }
 
-/// Whether recorded changes may go: when they lead nowhere from an archive that a restore would begin with, and any moment among them is too old to be asked for.
+/// Returns whether a delta may be deleted: no snapshot that a restore could start from needs it, and it is too old for
+/// a point-in-time restore.
 #[must_use]
 pub fn is_over(changes: &Recorded, archives: &[Kept], lineage: &Lineage, now: i64, rules: &Rules) -> bool {
     let leads_on =
         |from: &Kept, to: Revision| from.epoch == changes.epoch && changes.last > from.revision && changes.follows < to;
     let (floor_epoch, floor_revision) = floor(archives);
     let ends = changes.epoch > floor_epoch || (changes.epoch == floor_epoch && changes.last > floor_revision);
-    // What is named may be closed to us, and open to others.
+    // A referenced snapshot may be unreadable on this node, but readable on others.
     let is_needed = needed(lineage).into_iter().any(|Named { id, epoch, to }| {
         let from = archives.iter().find(|kept| kept.id == id);
         from.map_or(epoch == changes.epoch && changes.follows < to, |kept| leads_on(kept, to))
@@ -145,7 +140,7 @@ pub fn is_over(changes: &Recorded, archives: &[Kept], lineage: &Lineage, now: i6
     !ends && !is_needed && is_old && is_begun(archives, lineage)
 }
 
-/// Whether this epoch has a backup of its own: until then everything older may still be needed.
+/// Returns whether the current epoch has a verified snapshot. Until then, all older backups may still be needed.
 fn is_begun(archives: &[Kept], lineage: &Lineage) -> bool {
     archives.iter().any(|kept| is_sound(kept) && kept.epoch == lineage.epoch)
 }
@@ -158,7 +153,8 @@ fn is_sound(kept: &Kept) -> bool {
     kept.verified && !kept.unusable
 }
 
-/// Which archives that are not verified go, whatever their age, though they are newer than all that are: all but the newest, and those of no use before others.
+/// Returns the unverified or unusable snapshots that expire regardless of age, although they are newer than all
+/// verified ones. Only `UNVERIFIED` of them are kept, preferring usable ones and then the newest.
 fn spare(archives: &[Kept], until: Epoch) -> BTreeSet<ArchiveId> {
     let newest = archives.iter().filter(|kept| is_sound(kept)).map(place).max();
     let is_newer = |kept: &&Kept| !is_sound(kept) && Some(place(kept)) >= newest && kept.epoch <= until;
@@ -167,22 +163,23 @@ fn spare(archives: &[Kept], until: Epoch) -> BTreeSet<ArchiveId> {
     unverified.into_iter().skip(UNVERIFIED).map(|kept| kept.id).collect()
 }
 
-/// Where the newest archives begin that are kept at any age, with all that was recorded since.
+/// Returns the position of the oldest snapshot that is kept regardless of age. All deltas after it are kept too.
 fn floor(archives: &[Kept]) -> (Epoch, Revision) {
     let mut verified: Vec<(Epoch, Revision)> = archives.iter().filter(|kept| is_sound(kept)).map(place).collect();
     verified.sort_unstable();
     verified.get(verified.len().saturating_sub(ALWAYS)).copied().unwrap_or_default()
 }
 
-/// An archive that the lineage names.
+/// A snapshot that the lineage object references.
 struct Named {
     id: ArchiveId,
     epoch: Epoch,
-    /// Up to where changes are needed that follow it.
+    /// The revision up to which the deltas after the snapshot are needed.
     to: Revision,
 }
 
-/// What the lineage itself names: this epoch's own past, for as long as it has no archive, and what a pause left.
+/// Returns the snapshots that the lineage object references: the one this epoch was restored from, the source of a
+/// requested restore, the one from before the last upgrade, and a pause's pinned snapshot.
 fn needed(lineage: &Lineage) -> Vec<Named> {
     let ordered = lineage.ending.as_ref().and_then(|ending| match ending.next {
         Next::Restore(source) => Some(source),
@@ -195,7 +192,7 @@ fn needed(lineage: &Lineage) -> Vec<Named> {
     sources.chain(pinned).collect()
 }
 
-/// What lies in the future is new.
+/// Returns the age of a timestamp. A timestamp in the future has age zero.
 fn age(now: i64, then: i64) -> Duration {
     Duration::from_secs(u64::try_from(now.saturating_sub(then)).unwrap_or_default())
 }
@@ -221,7 +218,7 @@ mod tests {
         }
     }
 
-    /// Two years of archives, one each half hour, newest last.
+    /// Returns two years of half-hourly snapshots, oldest first.
     fn years() -> Vec<Kept> {
         let all = 2 * 365 * 48;
         (1..=all).map(|n| Kept { taken_at: NOW - (all - n) * 1800, ..kept(n.cast_unsigned(), 0) }).collect()
@@ -238,13 +235,13 @@ mod tests {
         let of = |from: i64, to: i64| {
             left.iter().filter(|kept| (from * 86400 + 1..=to * 86400).contains(&(NOW - kept.taken_at))).count()
         };
-        // A span that lies across a bound counts on both sides.
+        // A time bucket that straddles two tiers keeps a snapshot in each.
         assert_eq!([of(0, 1), of(1, 7), of(7, 30), of(30, 365), of(365, 999)], [48, 144, 24, 48, 0]);
         let capped = super::superfluous(&left, &example(), NOW, &Rules::default().capped(DAY * 3));
         assert_eq!(left.len() - capped.len(), 48 + 48 + 1, "and the one that is just three days old");
     }
 
-    /// S14: whatever the clocks say, what a restore could need stays.
+    /// S14: the snapshots that a restore could need are kept, whatever the clocks say.
     #[test]
     fn what_a_restore_needs_is_never_too_old() {
         let mut lineage = example();
@@ -264,7 +261,8 @@ mod tests {
         );
     }
 
-    /// S14: until an epoch has a backup that was read back, what was there before may be needed; of its own, two are enough.
+    /// S14: until an epoch has a verified snapshot, earlier epochs' backups may be needed. Only two of its own
+    /// unverified snapshots are kept.
     #[test]
     fn nothing_older_goes_before_an_epoch_has_its_own() {
         let lineage = Lineage { epoch: Epoch(2), ..example() };
@@ -312,7 +310,8 @@ mod tests {
     }
 
     proptest! {
-        /// S14: with any clocks, any rules and any archives, the newest three that are verified stay; of those that are newer and are not, two do, and no more.
+        /// S14: for any clocks, rules and snapshots, the latest three verified snapshots are kept, and at most two
+        /// newer unverified ones.
         #[test]
         fn the_newest_verified_one_always_stays(
             archives in prop::collection::vec((1_u64..4, 1_i64..60, any::<i32>(), any::<bool>(), any::<bool>()), 0..40),
@@ -334,7 +333,7 @@ mod tests {
             verified.sort_by_key(|kept| Reverse(place(kept)));
             prop_assert!(verified.iter().take(ALWAYS).all(|kept| left.contains(kept)));
             let newest = verified.first().map(|kept| place(kept));
-            // Of a later epoch than the one that is live nothing is judged.
+            // Snapshots of an epoch later than the current one are never pruned.
             let lineage = example();
             let is_open = |kept: &&Kept| !is_sound(kept) && Some(place(kept)) >= newest && kept.epoch <= lineage.epoch;
             prop_assert_eq!(left.iter().filter(is_open).count(), archives.iter().filter(is_open).count().min(UNVERIFIED));

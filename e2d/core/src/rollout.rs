@@ -10,7 +10,6 @@ use std::fmt;
 /// The etcd version that the cluster runs or is moving to.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Target {
-    /// The version.
     pub version: Release,
     /// The verified snapshot from before the last upgrade. It is exempt from pruning.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -108,7 +107,6 @@ impl fmt::Display for Step {
 /// Why a version change waits or is refused.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
-    /// The reason code.
     pub code: Code,
     /// The cause and next step, without countdowns.
     pub message: String,

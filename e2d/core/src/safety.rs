@@ -22,7 +22,7 @@ use crate::word::{EtcdWord, Word};
 use std::fmt;
 use std::time::Duration;
 
-/// A proved subject, and the observations that prove it.
+/// The subject of a destructive action, and the observations that justify it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Evidence<T> {
     subject: T,
@@ -30,12 +30,11 @@ pub struct Evidence<T> {
 }
 
 impl<T> Evidence<T> {
-    /// What is proved.
     pub fn subject(&self) -> &T {
         &self.subject
     }
 
-    /// The observations, in words, with their values.
+    /// Returns a human-readable description of the observations, with their values.
     #[must_use]
     pub fn because(&self) -> &str {
         &self.because
@@ -51,45 +50,46 @@ impl<T> fmt::Display for Evidence<T> {
 /// A member that may be removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Death {
-    /// Which.
     pub member: MemberId,
 }
 
-/// Data that no cluster needs any more.
+/// Local data that no cluster needs any more, and that may be quarantined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Obsolete {
-    /// Whose data.
     pub node: NodeId,
 }
 
-/// How long etcd may not have heard from a member that still counts as present.
+/// How long a member may send no raft traffic and still count as present.
 pub const ETCD_HEARS: Duration = Duration::from_secs(3);
 
-/// How long etcd is listened to after a successor has appeared: several looks, in which a member that lives is heard.
+/// How long raft traffic is watched after a replacement node has appeared. It spans several polls, so a live member
+/// would show traffic.
 const SUCCESSION: Duration = Duration::from_millis(1_500);
 
-/// When our etcd last heard from a member, as far as this run knows: not before it led and was listened to.
+/// Returns when the local etcd last received raft traffic from a member. The result is never earlier than when that
+/// etcd became the leader and its metrics were first polled.
 fn etcd_heard(world: &World, member: MemberId) -> Moment {
     let running_since = match world.etcd.process {
         Process::Running { since, .. } => since,
         Process::Absent | Process::Exited { .. } => world.now,
     };
-    // Who was added since can have been silent for no longer.
+    // A recently added member can only have been unreachable since it was added.
     let added = world.sponsored.get(&member).map_or(running_since, |(_, at)| *at);
     let listening = world.etcd.listening_since.unwrap_or(world.now);
     world.etcd.heard.get(&member).copied().unwrap_or(running_since).max(running_since).max(added).max(listening)
 }
 
-/// For how long our etcd has been without a member, counted from when it led, was listened to, and the member was added.
+/// Returns how long a member has sent no raft traffic. Only the time since the member was added, and since the local
+/// etcd has been the leader with its metrics polled, counts.
 pub(crate) fn etcd_silence(world: &World, member: MemberId) -> Duration {
     world.now.since(etcd_heard(world, member))
 }
 
-/// For how long the leader's node must be away before others take over what it does beside its etcd.
+/// How long the leader's e2d must be down before other nodes take over its backups.
 const UNATTENDED: Duration = Duration::from_mins(1);
 
-/// The leader, and its node, if gossip has held that node dead for a while, though its etcd leads on: nobody sees to the
-/// members then, and whoever runs that node must.
+/// Returns the leader and its node if etcd still leads, but gossip has reported its e2d as dead for `UNATTENDED`. No
+/// node then manages the membership until an operator restarts that e2d or leadership moves.
 pub(crate) fn unattended_leader(world: &World) -> Option<(MemberId, NodeId)> {
     let leader = world.status()?.leader.filter(|_| !world.leads())?;
     let node = node_of(world, world.members()?.iter().find(|member| member.id == leader)?)?;
@@ -99,7 +99,8 @@ pub(crate) fn unattended_leader(world: &World) -> Option<(MemberId, NodeId)> {
     (away && world.now.since(since) >= UNATTENDED).then_some((leader, node))
 }
 
-/// Whether our etcd hears a member now, and its node does not say that it stopped it; itself always.
+/// Returns whether the local etcd receives raft traffic from a member, and the member's node does not report that it
+/// has stopped etcd. The local member is always present.
 #[must_use]
 pub fn is_present(world: &World, member: &Member) -> bool {
     let own = world.state.place.is_some_and(|place| place.member == member.id);
@@ -109,7 +110,8 @@ pub fn is_present(world: &World, member: &Member) -> bool {
     own || (!stopped && heard)
 }
 
-/// Whether a member may be dead: etcd does not hear it now, or has not heard it since a successor stands in its place.
+/// Returns whether a member may be dead: it is not present, or it has sent no raft traffic since another node replaced
+/// it.
 #[must_use]
 pub fn may_be_dead(world: &World, member: &Member) -> bool {
     let replaced = || {
@@ -120,7 +122,7 @@ pub fn may_be_dead(world: &World, member: &Member) -> bool {
     !is_present(world, member) || replaced().unwrap_or(false)
 }
 
-/// The host part of a URL, without port and brackets.
+/// Returns the host of a URL, without port or IPv6 brackets.
 pub(crate) fn host(url: &str) -> Option<&str> {
     let rest = url.split_once("://").map_or(url, |(_, rest)| rest);
     let rest = rest.split(['/', '?']).next()?;
@@ -130,11 +132,10 @@ pub(crate) fn host(url: &str) -> Option<&str> {
     Some(rest.rsplit_once(':').map_or(rest, |(host, _)| host))
 }
 
-/// Proves that a listed member may be removed: it is gone or silent for long enough by both
-/// witnesses, the rest can commit without it, and the record still covers the voters.
+/// Proves that a member may be removed as dead. It must be proved gone, or have timed out in both gossip and raft. The
+/// remaining voters must have quorum, and the stored member list must still cover them.
 ///
-/// # Errors
-/// The reason to wait: what is missing of the proof, or what a removal would endanger.
+/// The error gives the missing evidence, or the risk of the removal.
 pub fn prove_dead(world: &World, members: &[Member], dead: &Member) -> Result<Evidence<Death>, Reason> {
     let because = match prove_gone(world, node_of(world, dead), &dead.peer_url, recorded(world, dead.id)) {
         Some(proof) => proof,
@@ -144,12 +145,9 @@ pub fn prove_dead(world: &World, members: &[Member], dead: &Member) -> Result<Ev
     Ok(Evidence { subject: Death { member: dead.id }, because })
 }
 
-/// Proves that a listed member may be removed because an operator, called `by`, says that it is gone. That word stands
-/// for the proof of death and for nothing else: the rest must be able to commit, and the record to cover it. Against
-/// two witnesses that the member lives it does not stand.
-///
-/// # Errors
-/// The reason why not.
+/// Proves that a member may be removed because the operator `by` declares it lost. The declaration replaces only the
+/// proof of death: the remaining voters must still have quorum, and the stored member list must cover them. It is
+/// refused if both raft and gossip show that the member is alive.
 pub fn prove_told(world: &World, members: &[Member], gone: &Member, by: &str) -> Result<Evidence<Death>, Reason> {
     let own = world.state.place.is_some_and(|place| place.member == gone.id);
     let present = is_present(world, gone);
@@ -169,11 +167,8 @@ pub fn prove_told(world: &World, members: &[Member], gone: &Member, by: &str) ->
     Ok(Evidence { subject: Death { member: gone.id }, because: format!("requested by {by}; {etcd}, {gossip}") })
 }
 
-/// Proves that a member whose keyspace differs from that of a majority may be removed, to be filled again: the rest must be
-/// able to commit, and the record to cover it.
-///
-/// # Errors
-/// The reason to wait.
+/// Proves that a member whose keyspace hash differs from the majority's may be removed for a resync. The remaining
+/// voters must have quorum, and the stored member list must cover them.
 pub fn prove_stray(world: &World, members: &[Member], stray: &Member) -> Result<Evidence<Death>, Reason> {
     may_change(world, members, stray.id, |member| member.id != stray.id)?;
     let revision = world.etcd.accord.revision;
@@ -181,7 +176,8 @@ pub fn prove_stray(world: &World, members: &[Member], stray: &Member) -> Result<
     Ok(Evidence { subject: Death { member: stray.id }, because })
 }
 
-/// Proves that a member may be removed in a resize or drain: the rest can commit, and the stored list covers them.
+/// Proves that a member may be removed in a resize or drain. The remaining voters must have quorum, and the stored
+/// member list must cover them.
 pub(crate) fn prove_surplus(
     world: &World,
     members: &[Member],
@@ -192,19 +188,19 @@ pub(crate) fn prove_surplus(
     Ok(Evidence { subject: Death { member: surplus.id }, because })
 }
 
-/// Proves that a learner which never started may be removed: nothing depends on it.
+/// Proves that a learner which never started may be removed, because nothing depends on it.
 #[must_use]
 pub fn prove_unstarted(learner: &Member, because: String) -> Option<Evidence<Death>> {
     (learner.learner && !learner.has_started()).then_some(Evidence { subject: Death { member: learner.id }, because })
 }
 
-/// Proves that a learner which does not catch up may be removed: it has no vote.
+/// Proves that a learner which does not catch up may be removed, because it does not count towards quorum.
 #[must_use]
 pub fn prove_stalled(learner: &Member, because: String) -> Option<Evidence<Death>> {
     learner.learner.then_some(Evidence { subject: Death { member: learner.id }, because })
 }
 
-/// The disk behind a listed member: by its name, or, as long as it has not run and published one, by the record.
+/// Returns a member's node ID from its name, or from the stored member list if it has not started and published a name.
 pub(crate) fn node_of(world: &World, member: &Member) -> Option<NodeId> {
     member.node().or_else(|| recorded(world, member.id)?.node)
 }
@@ -216,8 +212,8 @@ fn recorded(world: &World, member: MemberId) -> Option<&Recorded> {
 fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<String, Reason> {
     let missing = |missing: String| Err(Reason::DeathNotProved { member: member.id, missing });
     let bound = world.policy.replace_after;
-    // Linearizable reads work, so a majority is heard. Counters that do not show one were not read, and their
-    // silence means nothing.
+    // Linearizable reads succeed, so a majority is reachable. If the peer metrics do not show a majority, they were not
+    // read correctly, and missing traffic proves nothing.
     let voters: Vec<&Member> = members.iter().filter(|member| !member.learner).collect();
     let heard = voters.iter().filter(|voter| is_present(world, voter)).count();
     if !quorum::reached(heard, voters.len()) {
@@ -237,7 +233,7 @@ fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<St
         return missing("it is not managed by e2d, so gossip cannot confirm the failure".to_owned());
     };
     let peer = world.peers.get(&node);
-    // A node that is there and says that it holds nothing is no witness for its member's life.
+    // A reachable node that reports an empty disk is no evidence that its member is alive.
     if let Some(peer) = peer.filter(|peer| peer.alive) {
         return if peer.word.as_ref().is_some_and(Word::holds_nothing) {
             Ok(format!("node {node} reports an empty disk, and sent no raft traffic for {} s", etcd.as_secs()))
@@ -245,7 +241,8 @@ fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<St
             missing("its node is still reachable by gossip".to_owned())
         };
     }
-    // Held dead since: news of it through others kept it alive until then, however long ago it was heard directly.
+    // Count from when gossip declared the peer dead. Until then other nodes could reach it, however old its last direct
+    // packet is.
     let last = peer.map(|peer| peer.heard_at.map_or(peer.steady_since, |at| at.max(peer.steady_since)));
     let gossip = world.now.since(last.map_or(world.listening_since, |at| at.max(world.listening_since)));
     if gossip < bound {
@@ -259,11 +256,8 @@ fn prove_silent(world: &World, members: &[Member], member: &Member) -> Result<St
     ))
 }
 
-/// Vetoes a change of the voters to those that `stays` lets stay (S4) or that outgrows the record
-/// (S1): enough of the new voters must be present, and no majority of them may avoid the record.
-///
-/// # Errors
-/// The reason to wait.
+/// Checks a membership change after which the voters are those that satisfy `stays`. A majority of them must be present
+/// (S4), and those missing from the stored member list must not form a majority (S1).
 pub fn may_change(
     world: &World,
     members: &[Member],
@@ -285,8 +279,8 @@ pub fn may_change(
     Ok(())
 }
 
-/// Proves that the data of this disk may be set aside: its identity was given up, durably, for a
-/// reason that the decision names.
+/// Proves that the local data may be quarantined because the node ID was durably retired. The evidence cites the stored
+/// reason.
 #[must_use]
 pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
     let identity = world.identity.as_ref()?;
@@ -296,7 +290,8 @@ pub fn prove_obsolete(world: &World) -> Option<Evidence<Obsolete>> {
     abandoned.then(|| Evidence { subject: Obsolete { node }, because: format!("node ID {node} was retired: {why}") })
 }
 
-/// Proves that data left by an earlier, failed claim may be set aside: the disk never served in it.
+/// Proves that data left by an earlier, failed claim may be quarantined, because this disk never served clients under
+/// it.
 #[must_use]
 pub fn prove_never_served(world: &World) -> Option<Evidence<Obsolete>> {
     let node = world.node()?;

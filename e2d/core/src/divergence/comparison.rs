@@ -6,7 +6,7 @@ use crate::observe::Accord;
 use crate::quorum;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Consecutive mismatching rounds that confirm a diverged member, or that no majority agrees.
+/// How many consecutive mismatching rounds confirm that a member has diverged, or that no majority agrees.
 const STRIKES: u8 = 2;
 
 /// The latest hashes and the mismatches so far.
@@ -32,8 +32,8 @@ impl Comparison {
         self.peers.get(&node)
     }
 
-    /// Compares each voter once per round. Returns how many peers match, and how many members mismatch, a majority of
-    /// all `voters`, including those without e2d.
+    /// Compares each voter's hash once per round. Returns how many peers match the majority, and how many members
+    /// differ from it. The majority is counted over all `voters`, including those without e2d.
     pub(super) fn compare(&mut self, own: MemberId, others: &[(MemberId, NodeId)], voters: usize) -> (u64, u64) {
         let Some(mine) = &self.mine else { return (0, 0) };
         let received = others.iter().filter_map(|(member, node)| Some((*member, self.peers.get(node)?)));
@@ -124,7 +124,7 @@ mod tests {
         comparison.accord(ME, &OTHERS, 3, false)
     }
 
-    /// S6: any member is diverged after two consecutive mismatches, and cleared by one match.
+    /// S6: any member counts as diverged after two consecutive mismatches, and one match clears it.
     #[test]
     fn who_differs_twice_from_a_majority_is_a_stray() {
         for (stray, hashes) in [(1, [9, 7, 7]), (2, [7, 9, 7]), (3, [7, 7, 9])] {
@@ -137,7 +137,7 @@ mod tests {
         }
     }
 
-    /// S3: with three different hashes, no member is removed.
+    /// S3: with three different hashes, no member counts as diverged, so none is removed.
     #[test]
     fn no_majority_makes_no_stray() {
         let mut comparison = Comparison::default();
@@ -146,7 +146,7 @@ mod tests {
         assert!(accord.is_split && accord.strays.is_empty() && !accord.is_whole);
     }
 
-    /// A voter without e2d sends no hash but counts towards the majority.
+    /// A voter without e2d sends no hash, but still counts in the size of the majority.
     #[test]
     fn a_majority_is_one_of_all_voters() {
         let mut comparison = Comparison { mine: Some(report(1, 1, 7)), ..Comparison::default() };

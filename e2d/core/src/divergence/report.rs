@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// One member's answer to a round of hashing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HashReport {
-    /// The claim that identifies its cluster.
+    /// The nonce of the epoch's claim, which identifies the cluster.
     pub claim: Nonce,
     /// A random ID of the round, because one revision may be hashed repeatedly.
     #[serde(default)]

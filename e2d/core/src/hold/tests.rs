@@ -7,7 +7,8 @@ fn at(seconds: u64) -> Moment {
     Moment(seconds * 1_000_000)
 }
 
-/// Few counters and nonces, so that orders meet; equal rank means the same order, told at different times.
+/// Generates requests from few sequence numbers and nonces, so that they collide. Two of equal rank are copies of one
+/// request, published at different times.
 fn orders() -> impl Strategy<Value = Vec<Order>> {
     let order = (1u64..4, 0u64..3, any::<bool>(), 0u64..7_200).prop_map(|(issue, nonce, hold, seconds)| Order {
         issue,
@@ -26,13 +27,13 @@ fn heard(orders: &[Order], now: Moment) -> Standing {
     standing
 }
 
-/// What counts of a standing: which order, and for how long.
+/// Returns the winning request's rank and the active hold.
 fn force(standing: &Standing, now: Moment) -> (Option<(u64, bool, u64)>, Option<Hold>) {
     (standing.order.as_ref().map(Order::rank), standing.hold(now))
 }
 
 proptest! {
-    /// Whoever has heard the same orders, in whatever order and however often, holds the same.
+    /// Nodes that received the same requests have the same hold, regardless of ordering and duplicates.
     #[test]
     fn all_who_heard_the_same_hold_the_same(
         (orders, shuffled) in orders().prop_flat_map(|o| (Just(o.clone()), Just(o).prop_shuffle())),
@@ -41,7 +42,7 @@ proptest! {
         prop_assert_eq!(force(&heard(&orders, at(5)), at(9)), force(&heard(&twice, at(5)), at(9)));
     }
 
-    /// An order that is issued counts over all that were known, and a release ends every hold of them.
+    /// A newly issued request supersedes all known ones, and a release ends all of their holds.
     #[test]
     fn a_new_order_counts(orders in orders(), nonce in 0u64..3, later in orders()) {
         let mut standing = heard(&orders, at(0));
@@ -50,12 +51,12 @@ proptest! {
             Some(("why".to_owned(), Duration::from_mins(3))));
         standing.issue(nonce, "", Duration::from_mins(3), at(2));
         prop_assert_eq!(standing.hold(at(2)), None);
-        // What was known before the release does not come back, whoever tells it again, and whenever.
+        // Receiving an older request again does not revive its hold.
         for order in orders {
             prop_assert!(!standing.take(order, at(3)));
         }
         prop_assert_eq!(standing.hold(at(3)), None);
-        // And what is told of it ends the hold wherever it is heard.
+        // The gossiped release also ends the hold on another node.
         let mut other = heard(&later, at(0));
         let release = standing.told(at(4)).unwrap();
         if later.iter().all(|order| order.rank() < release.rank()) {
@@ -64,8 +65,8 @@ proptest! {
         }
     }
 
-    /// It lasts as long as was said, on this node's own clock; passed on from node to node, and through
-    /// the disk, it never lasts longer than that by more than a grain.
+    /// A hold lasts for the requested duration on the issuer's clock. Relaying it through other nodes or the disk
+    /// extends it only by rounding, at most one `GRAIN` per hop.
     #[test]
     fn it_ends_when_it_was_to_end(minutes in 1u64..3_000, hops in proptest::collection::vec(0u64..100_000, 0..6)) {
         let span = Duration::from_mins(minutes);
@@ -77,18 +78,18 @@ proptest! {
         for hop in hops {
             now += hop;
             let told = Order::decode(&standing.told(at(now)).unwrap().encode()).unwrap();
-            // Each node has a clock of its own, which began at any time.
+            // Each node has its own monotonic clock with an arbitrary origin.
             let mut next = Standing::default();
             next.take(told, at(now));
             if let Some(hold) = next.hold(at(now)) {
-                // A whole number of grains is told, so that to pass it on rounds it up once and not at each hop.
+                // Each hop can round the remaining time up by less than one `GRAIN`, and there are at most five hops.
                 prop_assert!(Duration::from_secs(now) + hold.remaining < span + GRAIN * 7);
             }
             standing = next;
         }
     }
 
-    /// Copies that were told earlier or later never lengthen it.
+    /// Receiving an earlier copy of a request does not extend its hold.
     #[test]
     fn a_stale_copy_lengthens_nothing(elapsed in 0u64..7_200) {
         let mut issuer = Standing::default();
@@ -99,7 +100,7 @@ proptest! {
         prop_assert_eq!(issuer.hold(at(elapsed)), before);
     }
 
-    /// S22: no bytes make it hold for longer than a year, or panic.
+    /// S22: no input causes a panic, or a hold longer than a year.
     #[test]
     fn no_bytes_break_the_decoder(bytes in proptest::collection::vec(any::<u8>(), 0..300), millis in any::<u64>()) {
         let _ = Order::decode(&bytes);

@@ -1,4 +1,4 @@
-//! Tests of how observations update and invalidate the world.
+//! Tests of how observations update and invalidate the `World`.
 
 use super::*;
 use crate::id::{ArchiveId, ClusterId, Digest, Epoch, LineageId, MemberId, Nonce};
@@ -20,7 +20,7 @@ fn world() -> World {
     World::new(now, Policy::default(), Me::default(), None, State::default(), Recall::default())
 }
 
-/// A world that gossip has shown one peer to, a minute ago.
+/// Returns a world that has known one peer for a minute.
 fn acquainted() -> World {
     let mut world = world();
     world.see_peer(A, BootId(1), addr(), true, Some(world.now));
@@ -68,7 +68,7 @@ fn founding(claim: u128, start: u64) -> State {
     State { phase: Phase::Founding, place: Some(place), start, ..State::default() }
 }
 
-/// A peer is steady while its disk and its etcd stay what they are. That its looks at the store fail now and then changes nothing of that.
+/// Changes to a peer's disk or etcd reset `steady_since`. Raft progress and store poll results do not.
 #[test]
 fn a_peer_is_steady_while_what_counts_stays() {
     let mut world = acquainted();
@@ -127,7 +127,7 @@ fn of_two_copies_the_newer_stays() {
     assert!(world.copies.is_empty());
 }
 
-/// S2: a look that failed is not an empty store, and hides the look before it, however fresh that is.
+/// S2: a failed poll is not an empty store, and it invalidates the previous poll however recent that is.
 #[test]
 fn a_failed_look_hides_the_last_one() {
     let mut world = world();
@@ -144,7 +144,7 @@ fn a_failed_look_hides_the_last_one() {
     assert!(world.store_view().is_none() && world.last_store_view().is_some(), "the write may have landed");
 }
 
-/// S11: the run knows which start it has raised itself, and asks anew for each.
+/// S11: the process tracks which start counter it persisted itself, and runs a new startup check for each increment.
 #[test]
 fn a_start_is_raised_by_the_run_that_noted_it() {
     let mut world = world();
@@ -154,7 +154,7 @@ fn a_start_is_raised_by_the_run_that_noted_it() {
     world.interviewing(1);
     world.remembered(State { opened: true, ..founding(7, 1) });
     assert_eq!((world.raised, world.interview.is_some()), (Some(1), true), "nothing was raised");
-    // After a claim that came to nothing the first start under the next one has the same number.
+    // After a failed claim, the first start under the next claim reuses the start counter.
     let mut again = self::world();
     again.state = State { ran: false, ..founding(7, 1) };
     again.interviewing(1);
@@ -162,7 +162,8 @@ fn a_start_is_raised_by_the_run_that_noted_it() {
     assert_eq!((again.raised, again.interview.is_some()), (Some(1), true), "what was asked for it still counts");
 }
 
-/// S11: a promise is fresh only in the run that made it, for a claim under which nobody could have started.
+/// S11: a commitment to a claim skips the startup check only in the process that made it, and only if the epoch was
+/// still forming, so that no member can have started.
 #[test]
 fn a_promise_is_fresh_in_the_run_that_made_it() {
     let mut forming = world();
@@ -183,7 +184,7 @@ fn a_promise_is_fresh_in_the_run_that_made_it() {
     assert_eq!(live.promised, None, "others may have started already, and know of this disk");
 }
 
-/// S11: an etcd that was started on an empty directory, and ended before anything was seen in it.
+/// S11: `launched` marks an etcd that was started on an empty directory and has not been seen to write any data.
 #[test]
 fn a_launch_counts_until_data_is_seen() {
     let start = |data: Option<DataDir>| {
@@ -218,7 +219,7 @@ fn a_lineage_is_as_old_as_its_version_here() {
     assert_eq!(world.lineage_since, world.now);
 }
 
-/// A new identity is a new disk: nothing of the old one is carried over.
+/// A new node ID is treated as a new disk: no state of the old ID is carried over.
 #[test]
 fn a_new_identity_begins_with_nothing() {
     let mut world = world();
@@ -230,7 +231,7 @@ fn a_new_identity_begins_with_nothing() {
     assert!(world.interview.is_none() && world.recall.members.is_empty());
 }
 
-/// What an act may have changed, done or failed, is not known any more.
+/// A membership change invalidates the member list, even if the action reported a failure.
 #[test]
 fn an_act_outdates_what_it_may_have_changed() {
     for kind in [Kind::AddLearner, Kind::Promote, Kind::Remove] {
@@ -238,7 +239,7 @@ fn an_act_outdates_what_it_may_have_changed() {
         world.etcd.members = Some(Seen { value: vec![], at: world.now });
         world.failed(kind, "the reply was lost".to_owned());
         assert!(world.etcd.members.is_none(), "{kind:?}");
-        // A look was under way meanwhile: what it brings is from before.
+        // A poll that was in flight during the action returns a stale list.
         world.see_members(vec![], world.now);
         assert!(world.etcd.members.is_none() && world.etcd.read_at == Some(world.now), "{kind:?}");
         world.see_members(vec![], world.now + Duration::from_millis(1));
@@ -251,7 +252,6 @@ fn an_act_outdates_what_it_may_have_changed() {
     }
 }
 
-/// What failed for one claim is not held against the next.
 #[test]
 fn a_failed_restore_is_forgotten_with_its_claim() {
     let mut world = world();
@@ -263,7 +263,7 @@ fn a_failed_restore_is_forgotten_with_its_claim() {
     assert!(world.failures.is_empty());
 }
 
-/// An etcd that ends right after each start is started less and less often; one that ran for a while begins anew.
+/// An etcd that exits right after each start keeps backing off. The backoff resets once etcd stays up and responds.
 #[test]
 fn a_start_succeeds_when_etcd_lasts() {
     let mut world = world();
@@ -287,7 +287,6 @@ fn a_start_succeeds_when_etcd_lasts() {
     assert!(world.failures.is_empty());
 }
 
-/// Answers to an earlier question count for nothing.
 #[test]
 fn a_testimony_answers_the_question_at_hand() {
     let mut world = world();
@@ -301,7 +300,8 @@ fn a_testimony_answers_the_question_at_hand() {
     assert_eq!(witnesses, [NodeId(0xb)]);
 }
 
-/// T4: where the store shows less of the record than it did, all that follows hangs in the air until there is another archive.
+/// T4: if the store's deltas reach a lower revision than before, later deltas cannot be restored until there is a new
+/// snapshot.
 #[test]
 fn a_record_that_got_shorter_is_cut_off() {
     let mut world = world();

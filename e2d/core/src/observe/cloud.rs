@@ -8,7 +8,6 @@ use std::fmt;
 /// The state of an EC2 instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum InstanceState {
-    /// `running`.
     Running,
     /// `terminated`: the instance can never start again.
     Terminated,
@@ -45,7 +44,8 @@ pub struct Cloud {
     /// The availability zones of the discovered instances; `None` until discovery has succeeded.
     pub zones: Option<BTreeSet<String>>,
     pub(crate) unproved: BTreeMap<String, Unproved>,
-    /// The unreachable members' instances that the last successful query listed as running. A failed query keeps them.
+    /// The unreachable members' instances that the last successful query listed as running. A failed query does not
+    /// clear them.
     pub(crate) running: BTreeSet<String>,
     pub(crate) listed_at: Moment,
     pub(crate) error: Option<String>,

@@ -16,7 +16,7 @@ pub struct Crashes {
 }
 
 impl Crashes {
-    /// Whether restarts have failed to help.
+    /// Returns whether etcd is crash-looping, so that another restart is unlikely to help.
     #[must_use]
     pub fn is_looping(&self) -> bool {
         self.exits.saturating_add(self.hangs) >= 3 || self.hangs >= 2

@@ -2,40 +2,38 @@
 
 use crate::id::{ClusterId, MemberId};
 
-/// What the data directory holds, seen without starting etcd.
+/// The contents of the data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DataDir {
     /// No etcd data.
     Empty,
     /// The data of one member.
     Member(DiskData),
-    /// Data that etcd would not, or should not, start on; the text says what and why.
+    /// Data that etcd cannot or should not start on. The text describes the problem.
     Unreadable(String),
-    /// A database without a log: etcd ended before it had written a word of its own; the text says what there is.
+    /// A database without a WAL: etcd exited before writing any log entry. The text describes the files found.
     Unlogged(String),
-    /// The data of a member on which a newer etcd has run than the one that would be started; the text names both.
+    /// Data written by a newer etcd than the one that would be started. The text names both versions.
     NewerData(String),
-    /// It could not be looked at, so it may hold anything; the text says why.
+    /// The directory could not be inspected, so it may hold anything. The text is the error.
     Unseen(String),
-    /// It belongs to another user; the text names path and owners.
+    /// The directory belongs to another user. The text names the path and both users.
     ForeignOwner(String),
 }
 
-/// What etcd's own files say of the member that they belong to.
+/// The member's identity and raft position, as read from etcd's own files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiskData {
-    /// Its cluster.
     pub cluster: ClusterId,
-    /// Its raft id.
     pub member: MemberId,
-    /// The raft term of the last entry or state in the log.
+    /// The raft term of the last entry or hard state in the WAL.
     pub term: u64,
-    /// The raft index of the last entry in the log.
+    /// The raft index of the last entry in the WAL.
     pub index: u64,
     /// The raft term of that entry.
     pub last_term: u64,
-    /// The members that vote by then.
+    /// The voters after all membership changes in the WAL, including uncommitted ones.
     pub voters: Vec<MemberId>,
-    /// Those that vote by what it knows to be committed.
+    /// The voters after only those membership changes that are known to be committed.
     pub electors: Vec<MemberId>,
 }

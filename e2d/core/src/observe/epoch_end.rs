@@ -1,4 +1,4 @@
-//! Observations that decide whether an epoch may end, and which data outlives it.
+//! Observations that decide whether an epoch may end, and which data the next epoch starts from.
 
 use super::Trouble;
 use crate::id::{ArchiveId, ClusterId, NodeId, Revision};

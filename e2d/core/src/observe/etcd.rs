@@ -10,29 +10,28 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
-/// Why etcd is not running any more.
+/// Why etcd exited.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ExitCause {
-    /// We stopped it.
+    /// e2d stopped it.
     Stopped,
-    /// etcd says that this member was removed from its cluster.
+    /// etcd reported that this member was removed from its cluster.
     Removed,
-    /// Its data is damaged; the text is etcd's.
+    /// etcd reported corrupt data, with this message.
     Corrupt(String),
-    /// Its data was written by a newer etcd; the text is etcd's.
+    /// etcd reported data written by a newer version, with this message.
     NewerData(String),
-    /// Anything else; the text is etcd's last words.
+    /// Any other failure. The text is etcd's last log output.
     Failed(String),
     /// A panic or an unexplained exit, which damaged data could cause; the text gives the cause.
     Crashed(String),
 }
 
-/// Who may reach etcd's client port.
+/// Whether etcd's client port is open to clients.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Gate {
-    /// e2d alone.
+    /// Closed to clients; only e2d can connect.
     Gated,
-    /// Clients.
     Open,
 }
 
@@ -45,132 +44,124 @@ impl fmt::Display for Gate {
     }
 }
 
-/// The etcd process.
+/// The state of the etcd process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Process {
-    /// Not started by this run of e2d, and none found running.
+    /// This e2d process has neither started etcd nor found it running.
     #[default]
     Absent,
-    /// Runs.
     Running {
-        /// Who may reach it.
         gate: Gate,
-        /// Since when, as far as this run of e2d knows.
+        /// When this e2d process started etcd or found it running.
         since: Moment,
     },
-    /// Ended.
     Exited {
-        /// Why.
         cause: ExitCause,
-        /// When.
         at: Moment,
     },
 }
 
-/// etcd's own status, answered without a quorum.
+/// etcd's status response, which does not need quorum.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Status {
-    /// The member that leads, if there is one.
     pub leader: Option<MemberId>,
-    /// Raft term.
+    /// The raft term.
     pub term: u64,
-    /// Raft index applied.
+    /// The applied raft index.
     pub index: u64,
-    /// Store revision.
+    /// The keyspace revision.
     pub revision: Revision,
-    /// Whether this member is a learner.
     pub learner: bool,
 }
 
-/// A member as etcd lists it.
+/// An entry in etcd's member list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Its raft id.
     pub id: MemberId,
-    /// Its name; empty until it has started once.
+    /// Empty until the member has started once.
     pub name: String,
-    /// Where the other members reach it; the first of its URLs.
+    /// The member's first peer URL.
     pub peer_url: String,
-    /// Further such URLs, which a cluster from before e2d may have.
+    /// Any further peer URLs, which an adopted cluster may have.
     pub more_urls: Vec<String>,
-    /// Whether it has no vote.
     pub learner: bool,
 }
 
 impl Member {
-    /// The disk behind a member that runs under e2d: the node id at the end of its name.
+    /// Returns the node ID at the end of the member's name; `None` if e2d does not manage the member.
     #[must_use]
     pub fn node(&self) -> Option<NodeId> {
         node_in(&self.name)
     }
 
-    /// Whether it has published its name, which etcd does when a member first runs.
+    /// Returns whether the member has published its name, which etcd does on its first start.
     #[must_use]
     pub fn has_started(&self) -> bool {
         !self.name.is_empty()
     }
 }
 
-/// The node id at the end of the name of a member that runs under e2d.
+/// Parses the node ID at the end of the name of a member that e2d manages.
 #[must_use]
 pub(crate) fn node_in(name: &str) -> Option<NodeId> {
     let (_, id) = name.rsplit_once('-')?;
     if id.len() == 16 { id.parse().ok() } else { None }
 }
 
-/// What comparing the members' keyspaces has shown: digests at one revision, taken by each member's own node.
+/// The result of comparing the members' keyspace hashes. Each node hashes its own member at the same revision.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Accord {
-    /// At which revision they were compared last.
+    /// The revision of the last comparison.
     pub revision: Revision,
-    /// Who holds something else than a majority of the voters, which agree; ourselves included.
+    /// The diverged members, whose hash differs from the one that a majority of voters shares. This may include the
+    /// local member.
     pub strays: BTreeSet<MemberId>,
-    /// All voters were compared, and no majority of them agrees.
+    /// Whether all voters were compared and no majority shares a hash.
     pub is_split: bool,
-    /// All members were compared since the alarm, and agree.
+    /// Whether all voters have been compared, after any CORRUPT alarm, and all hashes match.
     pub is_whole: bool,
-    /// etcd's own checks have found a difference: it takes no writes until that alarm is taken back.
+    /// Whether etcd has raised the CORRUPT alarm, and so rejects writes until it is disarmed.
     pub alarm: bool,
 }
 
-/// What was seen of our own etcd.
+/// The observed state of the local etcd.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Etcd {
-    /// The process.
     pub process: Process,
-    /// Its last answer.
+    /// The last status response.
     pub status: Option<Seen<Status>>,
-    /// When a linearizable read through it last worked.
+    /// When a linearizable read last succeeded.
     pub read_at: Option<Moment>,
-    /// When its revision last changed, as far as this run of e2d has seen.
+    /// When this process last saw the revision change.
     pub written_at: Option<Moment>,
-    /// How large its database is.
+    /// The database size and quota.
     pub space: Option<Seen<Space>>,
-    /// The members whose alarm over their quota is raised: while there is one, etcd takes no writes.
+    /// The members with a NOSPACE alarm. etcd rejects writes while there is one.
     pub full: BTreeSet<MemberId>,
-    /// Whether it answers that e2d must say who it is: authentication is enabled in it.
+    /// Whether etcd rejects e2d's requests because authentication is enabled and e2d cannot log in.
     pub locked: bool,
-    /// The state of its auth store at the last poll.
+    /// The state of the auth store at the last poll.
     pub auth: Option<AuthState>,
-    /// Its last linearizable list of members.
+    /// The last linearizable member list.
     pub members: Option<Seen<Vec<Member>>>,
-    /// When an act of this node last changed them, or may have: a list that was asked for before is not taken in.
+    /// When an action of this node last changed the membership, or may have. A member list requested before then is
+    /// ignored.
     pub members_changed: Option<Moment>,
-    /// Since when it leads and its counters are read: a follower hears nobody but its leader, so its silence about
-    /// others means nothing. `None` while it does not lead.
+    /// Since when this etcd has been the leader and its peer traffic metrics have been polled; `None` on a follower. A
+    /// follower only receives traffic from the leader, so its metrics say nothing about other members.
     pub listening_since: Option<Moment>,
-    /// When it last heard from each other member, as its own counters show.
+    /// When this etcd last received raft traffic from each other member, according to its metrics.
     pub heard: BTreeMap<MemberId, Moment>,
-    /// Whether the members hold the same; known where this etcd leads.
+    /// Whether the members' keyspace hashes match. This is only known on the leader.
     pub accord: Accord,
-    /// The digest of its keyspace, while it is gated after a restore.
+    /// The keyspace hash, while etcd is closed to clients after a restore.
     pub hash: Option<KvHash>,
-    /// Whether the marker of this restore is in the keyspace; `None` when not looked.
+    /// Whether the keyspace holds the marker of this restore; `None` if that was not checked.
     pub marked: Option<bool>,
-    /// How long it has made no progress, not counting waits for the disk, the CPU or its peers.
+    /// How long etcd has made no progress, not counting waits for the disk, the CPU or its peers.
     pub stalled: Duration,
-    /// Since when it has been a learner that has data but answers only through its metrics.
+    /// Since when etcd has been a learner that has data but responds only on its metrics endpoint.
     pub unpublished: Option<Seen<Moment>>,
-    /// The versions that it last reported.
+    /// The versions that etcd last reported.
     pub server: Option<Server>,
 }

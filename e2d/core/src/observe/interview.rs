@@ -1,4 +1,4 @@
-//! The answers to a startup check. [`crate::interview`] evaluates them.
+//! The replies to a startup check. [`crate::interview`] evaluates them.
 
 use crate::id::NodeId;
 use crate::memory::Heard;
@@ -7,10 +7,10 @@ use crate::word::Known;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// One peer's answer to a startup check.
+/// One peer's reply to a startup check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Testimony {
-    /// The start counter of the request. Answers to earlier requests are ignored.
+    /// The start counter of the request. Replies to earlier requests are ignored.
     pub start: u64,
     /// The peer's latest lineage version.
     pub known: Option<Known>,

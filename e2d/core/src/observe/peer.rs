@@ -5,21 +5,21 @@ use crate::time::Moment;
 use crate::word::Word;
 use std::net::SocketAddr;
 
-/// What was seen of another node by gossip.
+/// Another node, as observed through gossip.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Peer {
-    /// The run of its process.
+    /// Identifies its current e2d process.
     pub boot: BootId,
-    /// Where gossip reaches it.
+    /// Its gossip address.
     pub addr: SocketAddr,
-    /// Whether gossip holds it alive, a suspect included.
+    /// Whether gossip considers it alive. A suspected node still counts as alive.
     pub alive: bool,
-    /// When a packet of its own last reached this node directly.
+    /// When the last packet arrived directly from it.
     pub heard_at: Option<Moment>,
-    /// Its newest word.
+    /// Its latest gossiped state.
     pub word: Option<Word>,
-    /// Since when its phase, place and etcd have been what they are.
+    /// Since when its liveness, disk state and etcd state have been unchanged.
     pub steady_since: Moment,
-    /// Since when it has told the same of the store.
+    /// Since when it has reported the same backup store status.
     pub store_since: Moment,
 }

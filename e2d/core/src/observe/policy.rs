@@ -4,51 +4,52 @@ use crate::id::{BootId, LineageId};
 use crate::lineage::LaunchInfo;
 use std::time::Duration;
 
-/// What the operator set.
+/// The settings that the planner uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a choice of its own")]
 pub struct Policy {
-    /// N: how many members the cluster has; 1, 3 or 5.
+    /// The configured number of voting members: 1, 3 or 5. Other comments call it N.
     pub size: usize,
-    /// Whether a store is configured.
+    /// Whether a backup store is configured.
     pub has_store: bool,
-    /// Silence in gossip and in etcd after which a voter without other proof of death is removed.
+    /// How long a voter must be unreachable by both gossip and raft to be removed without other proof that it is gone.
     pub replace_after: Duration,
-    /// How old an observation of etcd, or a packet of a peer, may be to act on.
+    /// The maximum age of an etcd observation or a peer's packet that a decision may use.
     pub observation_ttl: Duration,
-    /// How old a look at the store may be to act on; above the longest pause between two looks.
-    /// What is written to the store after it is guarded by its version all the same.
+    /// The maximum age of a store poll that a decision may use. It must exceed the longest poll interval. Writes based
+    /// on the poll are still conditional on the object's version.
     pub store_ttl: Duration,
-    /// How long the founders of a claim may make no progress before anybody may replace it.
+    /// How long a claim's initial members may make no progress before another claim may replace it.
     pub claim_patience: Duration,
-    /// How long a restore waits for all N nodes before it begins with a majority.
+    /// How long a restore waits for all N nodes before it starts with a majority.
     pub restore_patience: Duration,
-    /// How long a learner may take to start and to catch up before it is removed.
+    /// How long a learner may take to start and catch up before it is removed.
     pub learner_patience: Duration,
-    /// How long a node waits for its first look at the store before it starts on old data.
+    /// How long a node waits for its first poll of the backup store before it starts etcd on existing data.
     pub look_patience: Duration,
-    /// How often a full archive is due; zero: never.
+    /// The interval between snapshots; zero disables them.
     pub archive_interval: Duration,
-    /// How often backups that no rule keeps are deleted; zero: never.
+    /// The interval between deletions of expired backups; zero disables pruning.
     pub prune_interval: Duration,
-    /// How often a backup is restored for practice; zero: never.
+    /// The interval between restore drills; zero disables them.
     pub drill_interval: Duration,
-    /// Whether what changes between archives is recorded.
+    /// Whether deltas are written between snapshots.
     pub records_changes: bool,
-    /// How many bytes a member's database must become smaller by for it to be defragmented without anybody's order; zero: it never is.
+    /// The minimum space that an automatic defragmentation must reclaim; zero disables automatic defragmentation.
     pub defrag_gain_bytes: u64,
-    /// Whether a cluster that was paused before this node started goes on without anybody's order.
+    /// Whether to automatically resume a cluster that was paused before this process started.
     pub resumes: bool,
-    /// Whether a new cluster begins with the backups of another program, without anybody's order.
+    /// Whether a bootstrap automatically imports the backups of Go e2d.
     pub imports: bool,
-    /// The lineage that empty nodes go on with although its object, or the key that marked it, is lost.
+    /// The lineage that empty nodes restore even though its lineage object, or the gossip key of its owner mark, is
+    /// lost (`--lineage`).
     pub follows: Option<LineageId>,
-    /// Whether a majority that is proved lost is given up without anybody's order.
+    /// Whether to recover automatically once a majority of members is proved lost.
     pub recovers: bool,
     /// Whether peers are discovered through EC2.
     pub discovers: bool,
-    /// How far a restore raises the revision, for each epoch since the archive: more than an epoch ever
-    /// writes.
+    /// How much a restore adds to the revision for each epoch since the snapshot. It must exceed the revisions that any
+    /// epoch writes.
     pub bump: u64,
 }
 
@@ -79,25 +80,25 @@ impl Default for Policy {
     }
 }
 
-/// This node as its configuration and its process name it.
+/// The local node's name, addresses and host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Me {
-    /// The label before the node id in the member's name.
+    /// The prefix of the etcd member name, which the node ID follows.
     pub label: String,
-    /// This run of the process.
+    /// Identifies this e2d process.
     pub boot: BootId,
-    /// Where other members reach our etcd.
+    /// The advertised peer URL of the local etcd.
     pub peer_url: String,
-    /// Where clients reach our etcd.
+    /// The advertised client URL of the local etcd.
     pub client_url: String,
-    /// The machine's own id.
+    /// The host's `/etc/machine-id`.
     pub machine: String,
-    /// Whether the data directory is a mount of its own now.
+    /// Whether the data directory is currently a separate mount.
     pub mounted: bool,
-    /// The cloud's name of the machine.
+    /// The cloud instance ID.
     pub instance: Option<String>,
-    /// The zone it stands in.
+    /// The availability zone.
     pub zone: Option<String>,
-    /// Where and when its instance was launched.
+    /// Where and when the instance was launched.
     pub launch: Option<LaunchInfo>,
 }

@@ -8,111 +8,106 @@ use crate::memory::Place;
 use std::fmt;
 use std::time::Duration;
 
-/// One archive as the store's catalogue shows it.
+/// A snapshot as listed in the backup store's catalog.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ArchiveSeen {
-    /// Which archive.
     pub id: ArchiveId,
-    /// The logical cluster it was taken from.
     pub lineage: LineageId,
-    /// The epoch it was taken in; 0 for a backup of another program, which somebody imported.
+    /// The epoch that it was taken in; 0 for an imported backup.
     pub epoch: Epoch,
-    /// The revision it holds.
     pub revision: Revision,
-    /// The revision that can be had from it: its own, or where the changes that were recorded since lead without a gap.
+    /// The highest revision that can be restored from it: its own, or the end of the unbroken chain of deltas after it.
     pub reaches: Revision,
-    /// Raft term when it was taken.
+    /// The raft term when it was taken.
     pub term: u64,
-    /// Raft index when it was taken.
+    /// The raft index when it was taken.
     pub index: u64,
-    /// The disk it was taken from.
+    /// The node that it was taken from.
     pub node: NodeId,
-    /// Whether it was read back and opened as a database, and no drill found fault with it.
+    /// Whether it was read back and opened as a database, and has failed no restore drill.
     pub verified: bool,
     /// The minor version of the etcd that took it, if known.
     pub etcd_minor: Option<u16>,
-    /// The size of its database, in bytes.
+    /// The size of its database.
     pub size_bytes: u64,
-    /// Whether it was made of a sealed disk, whose last entries the others may never have agreed to: it counts where the lineage object names it, and
-    /// nowhere else.
+    /// Whether it is the final snapshot of a sealed disk, whose last entries may never have been committed. It is used
+    /// only if the lineage object references it.
     pub sealed: bool,
 }
 
 impl ArchiveSeen {
-    /// Whether it is of this lineage, and of what all agreed to.
+    /// Returns whether the snapshot belongs to `lineage`, and either holds only committed data or is referenced by the
+    /// lineage object.
     #[must_use]
     pub fn counts_for(&self, lineage: &Lineage) -> bool {
         self.lineage == lineage.lineage && (!self.sealed || lineage.named().any(|named| named == self.id))
     }
 
-    /// Whether it was taken in the epoch of this place. A folder may hold the archives of several clusters.
+    /// Returns whether the snapshot was taken in this member's lineage and epoch. One store may hold the snapshots of
+    /// several clusters.
     #[must_use]
     pub fn is_of(&self, place: &Place) -> bool {
         (self.lineage, self.epoch) == (place.lineage, place.epoch)
     }
 }
 
-/// A drill: a backup was restored for practice.
+/// The result of a restore drill, as listed in the backup store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DrillSeen {
-    /// The epoch of the archive.
+    /// The epoch of the tested snapshot.
     pub epoch: Epoch,
-    /// How long before the look it ended, by the clocks of two machines.
+    /// How long before the poll the drill finished. This compares the wall clocks of two machines.
     pub ago: Duration,
-    /// Whether the backup held what the cluster held.
+    /// Whether the restored data matched the cluster.
     pub passed: bool,
 }
 
-/// An archive that this node cannot open: for want of its key, say, or of a newer e2d.
+/// A snapshot that this node cannot open, for example because it lacks the key or needs a newer e2d.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClosedArchive {
-    /// The logical cluster it was taken from, where that can be read.
+    /// `None` if the lineage cannot be read either.
     pub lineage: Option<LineageId>,
-    /// The epoch it was taken in.
     pub epoch: Epoch,
-    /// The revision it holds at least.
+    /// A lower bound on its revision.
     pub revision: Revision,
-    /// Why it cannot be opened, for people.
+    /// The error message.
     pub why: String,
 }
 
 /// A snapshot that cannot be restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DamagedArchive {
-    /// Its digest.
     pub id: ArchiveId,
-    /// Its lineage.
     pub lineage: LineageId,
-    /// The epoch it was taken in.
     pub epoch: Epoch,
-    /// The revision it held at least.
+    /// A lower bound on its revision.
     pub revision: Revision,
     /// See [`ArchiveSeen::sealed`].
     pub sealed: bool,
 }
 
-/// What else there is that is, or was, a backup, by what it forbids.
+/// The other backups or backup remnants in the store, ordered by how strictly they block a bootstrap.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Others {
-    /// Nothing.
     #[default]
     Nothing,
-    /// Backups of another program, or what is left of an import: a cluster begins with them only when somebody says so.
+    /// Backups of Go e2d or another tool, or the remnants of an import. A cluster starts from them only at an
+    /// operator's request.
     Old,
-    /// What may be left of an epoch of ours.
+    /// Possible remnants of an epoch written by this e2d.
     Ours,
 }
 
-/// Why the store told us nothing. None of these is "empty".
+/// Why a poll of the backup store failed. None of these errors means that the store is empty.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trouble {
-    /// It did not answer.
+    /// The store did not respond.
     Unreachable(String),
-    /// It refused us.
+    /// The store denied access.
     Denied(String),
-    /// It is not what it should be: a file where a folder was, an object that cannot be read.
+    /// The store's contents are invalid, such as a file in place of a directory, or an unreadable object.
     Malformed(String),
-    /// It belongs to a cluster with another gossip key.
+    /// The store belongs to a cluster with a different gossip key.
     ForeignOwner(String),
 }
 
@@ -136,38 +131,39 @@ impl fmt::Display for Trouble {
     }
 }
 
-/// Names one version of the lineage object, for compare-and-swap.
+/// Identifies one version of the lineage object, for compare-and-swap.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Version(pub String);
 
-/// What one look at the store showed.
+/// The result of one successful poll of the backup store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StoreView {
-    /// The lineage object and its version; `None` when the store said that there is none.
+    /// The lineage object and its version; `None` if the store reported that it does not exist.
     pub lineage: Option<(Lineage, Version)>,
-    /// Whether the object bears the mark of a gossip key that is not the newest: it is to be written again.
+    /// Whether the object's owner mark derives from an older gossip key, so that the object needs rewriting.
     pub former_mark: bool,
-    /// Archives of ours, oldest first.
+    /// The readable snapshots, oldest first.
     pub archives: Vec<ArchiveSeen>,
-    /// The newest of those that cannot be opened here.
+    /// The newest snapshots that this node cannot open.
     pub closed: Vec<ClosedArchive>,
     /// Snapshots that are known to be damaged.
     pub damaged: Vec<DamagedArchive>,
-    /// The last drill with an archive of this lineage.
+    /// The last restore drill in this lineage.
     pub drill: Option<DrillSeen>,
-    /// What else there is that is, or was, a backup: of another program, or damaged.
+    /// Whether the store also holds foreign backups or damaged remnants.
     pub others: Others,
     /// etcd's authentication state in the backups.
     pub auth: AuthView,
 }
 
 impl StoreView {
-    /// The verified archives that were taken of the running epoch of this place.
+    /// Returns the verified snapshots of this member's epoch, excluding final snapshots of sealed disks.
     pub fn taken_of(&self, place: &Place) -> impl Iterator<Item = &ArchiveSeen> {
         self.archives.iter().filter(move |archive| archive.is_of(place) && archive.verified && !archive.sealed)
     }
 
-    /// An archive of another cluster. What was imported tells nobody whose the store is: two nodes may have done it at once.
+    /// Returns a snapshot of another lineage. Imported snapshots do not show who owns the store, because two nodes may
+    /// have imported concurrently.
     #[must_use]
     pub fn foreign_archive(&self, ours: LineageId) -> Option<&ArchiveSeen> {
         self.archives.iter().find(|archive| archive.lineage != ours && archive.epoch > Epoch(0))

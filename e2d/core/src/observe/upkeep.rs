@@ -7,29 +7,29 @@ use crate::word::Space;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How a defragmentation went.
+/// The result of a defragmentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Defragmented {
-    /// How long the member answered nothing.
+    /// How long the member was blocked.
     pub took: Duration,
-    /// How large its database is since.
+    /// Its database size afterwards.
     pub left: Space,
 }
 
-/// What this process has done for the members' databases.
+/// The progress of this process's database maintenance and backups.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Upkeep {
-    /// The members that it defragmented, and when that ended.
+    /// The members that this process defragmented, and when each finished.
     pub defragmented: BTreeMap<MemberId, Seen<Defragmented>>,
-    /// Up to where it compacted history since etcd has been out of space.
+    /// The revision that this process has compacted to during the current NOSPACE alarm.
     pub compacted: Option<Seen<Revision>>,
-    /// When it last took alarms over a quota back: an older look may still show them.
+    /// When this process last disarmed NOSPACE alarms. An earlier poll may still show them.
     pub lifted_at: Option<Moment>,
-    /// Up to where it knows the store to have all changes.
+    /// The revision up to which the backup store is known to have all deltas.
     pub recorded: Option<Revision>,
-    /// The cost of replaying the deltas that it uploaded since its last snapshot, as the size of a database that takes
-    /// as long to restore.
+    /// The cost of replaying the deltas that this process has uploaded since its last snapshot, as the size of a
+    /// database that takes as long to restore.
     pub replay_bytes: u64,
-    /// Whether our own etcd's database is being archived.
+    /// Whether a snapshot of the local etcd is being taken.
     pub archives: bool,
 }

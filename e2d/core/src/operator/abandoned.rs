@@ -1,7 +1,7 @@
-//! Gives up a fenced node's older data: to take over a restore that lost its initial members, or to join an epoch that
+//! Discards a fenced node's older data: to take over a restore that lost its initial members, or to join an epoch that
 //! lacks some of its writes (S16, S21).
 //!
-//! That data may have writes that the backups lack, so only an operator may give it up.
+//! That data may have writes that the backups lack, so only an operator may discard it.
 
 use super::{MAX_READ_AGE, Refused};
 use crate::action::Action;
@@ -41,7 +41,7 @@ impl fmt::Display for Abandoned {
 }
 
 impl Abandoned {
-    /// Describes [`release`], with the data that it gives up.
+    /// Describes [`release`], including the data that it discards.
     #[must_use]
     pub fn consequence(&self) -> String {
         let Self { source: Source { epoch, revision, .. }, own_epoch, .. } = self;
@@ -52,7 +52,8 @@ impl Abandoned {
     }
 }
 
-/// Returns `None` while other nodes can still finish or retry the restore, or this node has no older data.
+/// Returns the abandoned restore that this node's older data blocks. Returns `None` while other nodes can still finish
+/// or retry the restore, or if this node has no older data.
 #[must_use]
 pub fn find(world: &World) -> Option<Abandoned> {
     let Verdict::Wait(Reason::NewerEpochForms(epoch)) = fence::consider(world) else { return None };
@@ -72,7 +73,7 @@ pub fn find(world: &World) -> Option<Abandoned> {
     (available < needed).then_some(Abandoned { epoch, source, own_epoch: place.epoch, available, needed })
 }
 
-/// Describes what [`release`] would give up; `None` if it does not apply.
+/// Describes the data that [`release`] would discard; `None` if it does not apply.
 #[must_use]
 pub fn consequence(world: &World) -> Option<String> {
     match fence::consider(world) {

@@ -101,7 +101,7 @@ fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Resul
     Ok(Preview { drained: Some(node), ..preview(world, members, pending) })
 }
 
-/// Needs no leader, because a restore may be waiting for the drained node.
+/// Undoes a drain. This needs no leader, because a restore may be waiting for the drained node.
 fn undrain(world: &World, layout: &mut Layout, given: &str) -> Result<Preview, Refused> {
     let (node, former) = match given.parse().ok().filter(|id| layout.drained.contains(id)) {
         Some(id) => (id, Vec::new()),

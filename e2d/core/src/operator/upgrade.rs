@@ -142,7 +142,7 @@ fn resume(world: &World, target: &Target, current: &Rollout, requested: Requeste
     }
 }
 
-/// Needs no quorum, so that it also works when the only member fails on the new version.
+/// Reverses the rollout. This needs no quorum, so that it also works when the only member fails on the new version.
 fn abort(world: &World, target: &Target, current: &Rollout) -> Result<Target, Condition> {
     if current.reverting {
         return Ok(target.clone());

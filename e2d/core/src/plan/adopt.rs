@@ -15,7 +15,7 @@ use crate::query::{member_list, membership, nonces};
 use crate::reason::Reason;
 use crate::verdict::Verdict;
 
-/// Considers unmanaged data, and a running cluster without a lineage.
+/// Considers adopting unmanaged data, or creating the lineage of a running cluster that has none.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(place) = world.state.place else { return take(world) };

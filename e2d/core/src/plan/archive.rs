@@ -1,7 +1,7 @@
-//! Takes a snapshot at the start of an epoch, and then at each interval if the data has changed. Under heavy
-//! writes it takes one earlier, to bound the deltas that a restore replays.
+//! Takes a snapshot at the start of an epoch, and then at each interval if the data has changed. Under heavy writes it
+//! takes one earlier, to bound the deltas that a restore replays.
 //!
-//! The leader's node takes it. If that e2d is down or cannot read the store, the lowest other node does.
+//! The leader's node takes it. If that e2d is down or cannot read the store, the serving node with the lowest ID does.
 
 use crate::action::Action;
 use crate::lineage::Lineage;

@@ -1,7 +1,7 @@
 //! Bootstraps a new cluster, but only with proof that no data exists (S1, S2).
 //!
 //! The store must be readable and hold no lineage and no backups except an import. No reachable node may have data or
-//! know a lineage, and N empty nodes must be available. One of them then claims epoch 1.
+//! know a lineage, and as many empty nodes as the cluster size must be available. One of them then claims epoch 1.
 
 use crate::action::Action;
 use crate::id::{Epoch, LineageId, NodeId, Nonce};

@@ -1,7 +1,7 @@
 //! Retries a stalled bootstrap or restore by claiming the next epoch.
 //!
-//! A forming epoch has served no client, so its initial members need not be proved lost. The new ones must be free, and
-//! no reachable node may have become a member.
+//! A forming epoch has served no client, so its initial members need not be proved lost. The new initial members must
+//! never have served clients, and no reachable node may have become a member.
 
 use crate::action::{Action, Kind};
 use crate::ending::Next;

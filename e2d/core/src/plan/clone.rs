@@ -1,11 +1,11 @@
 //! Handles one disk running on two machines.
 //!
-//! The copy that is not at the member's address retires its ID. If the member was removed, both do; if the address is
-//! unknown, both wait. Disks copied before they had a node ID are recognized by their shared member ID, and etcd does
-//! not start beside such a twin.
+//! The copy that is not at the member's address retires its node ID. If the member was removed, both do; if the address
+//! is unknown, both wait. Disks copied before they had a node ID are recognized by their shared member ID, and etcd
+//! does not start while a peer has the same member ID.
 //!
-//! Limitation: twins are detected through gossip. If both start at the same moment, both run until one reads etcd's
-//! member list.
+//! Limitation: such duplicates are detected through gossip. If both start at the same moment, both run until one reads
+//! etcd's member list.
 
 use crate::action::{Action, StopReason};
 use crate::memory::{Phase, Place};
@@ -49,8 +49,8 @@ pub fn consider(world: &World) -> Verdict {
     retire(world, because)
 }
 
-/// Handles a peer with a different node ID and the same member ID. A running twin continues and a stopped one waits for
-/// an operator. If both run, the one that is not at the listed address stops.
+/// Handles a peer with a different node ID and the same member ID. A copy whose etcd is running continues, and a
+/// stopped one waits for an operator. If both run, the one that is not at the listed address stops.
 fn beside_a_twin(world: &World) -> Verdict {
     let Some(place) = world.state.place else { return Verdict::Idle };
     let here = safety::host(&world.me.peer_url);

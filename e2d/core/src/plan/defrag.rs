@@ -14,11 +14,11 @@ use std::time::Duration;
 
 /// The threshold for a slow defragmentation, roughly etcd's request timeout.
 const SLOW: Duration = Duration::from_secs(5);
-/// The time without writes that is required after a slow one.
+/// How long the cluster must have had no writes before the next defragmentation, after a slow one.
 const QUIET: Duration = Duration::from_mins(1);
 /// The minimum interval between automatic defragmentations of a member.
 const MIN_INTERVAL: Duration = Duration::from_hours(1);
-/// The factor on the required gain in a single-member cluster.
+/// Multiplies the space that a defragmentation must reclaim in a single-member cluster.
 const SINGLE_MEMBER_FACTOR: u64 = 10;
 
 /// Considers defragmenting the next member.

@@ -14,7 +14,7 @@ use crate::safety;
 use crate::step::retire;
 use crate::verdict::Verdict;
 
-/// Considers the disk.
+/// Considers creating or retiring the node ID, or quarantining or refusing the local data.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(data) = &world.data else { return Verdict::Wait(Reason::DataNotSeen) };
@@ -52,7 +52,8 @@ pub fn consider(world: &World) -> Verdict {
         }
         // etcd may have voted under this identity, and those votes are lost with its data.
         Phase::Member | Phase::Sealed if empty && !running => retire(world, missing(world, "the data")),
-        // The same applies unless this process is about to start it for the first time.
+        // The same holds for a joining or initial member, unless this process is about to start etcd for the first
+        // time.
         Phase::Joining | Phase::Founding if empty && !running && world.state.ran && !about_to_start(world) => {
             retire(world, missing(world, "the raft log"))
         }
@@ -98,7 +99,6 @@ fn mismatch(world: &World) -> Verdict {
     Verdict::Act(Action::Refuse { why })
 }
 
-/// Describes the missing data.
 fn missing(world: &World, what: &str) -> String {
     let whose = world.state.place.map(|place| format!(" of member {} of epoch {}", place.member, place.epoch));
     format!("{what}{} is missing", whose.unwrap_or_default())

@@ -71,7 +71,7 @@ fn is_due(world: &World, place: &Place, view: &StoreView) -> bool {
     !interval.is_zero() && is_over && world.now.since(since) >= interval.min(MIN_UPTIME)
 }
 
-/// Returns whether this node is the lowest follower or the only member.
+/// Returns whether this node runs the drill: it is the serving follower with the lowest node ID, or the only member.
 fn is_ours(world: &World, members: &[Member]) -> bool {
     if world.leads() {
         return members.len() == 1;

@@ -1,10 +1,10 @@
-//! Carries out a pause, resume, recovery or cluster restore (S1, S3).
+//! Executes a pause, resume, recovery or cluster restore (S1, S3).
 //!
 //! While `pausing`, every member stops and seals its disk, and the one with the latest log takes a final snapshot.
 //! `paused` pins that snapshot, after which the lineage object alone proves that the epoch is over.
 //!
 //! Seals act as votes. A disk whose log is as recent as a majority of its own voters' would win an election, so it has
-//! every acknowledged write and no other majority can form (Raft, section 5.4). Without such a majority, every recorded
+//! every acknowledged write and no other majority can form (Raft, section 5.4). Without such a majority, every stored
 //! member must be sealed or lost, and the backups may be newer than the disks.
 
 use crate::action::{Action, Kind, StopReason};
@@ -29,7 +29,7 @@ const SEAL_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a resume waits for missing disks to boot before it restores the final snapshot.
 const BOOT_TIMEOUT: Duration = Duration::from_mins(2);
 
-/// How long the leader waits for the others to stop.
+/// How long the leader waits for the followers to stop first.
 const LEADER_WAITS: Duration = Duration::from_secs(3);
 
 /// How long a member declared lost may keep running: two store polls.
@@ -188,8 +188,8 @@ fn finish_pause(world: &World, lineage: &Lineage, version: &Version) -> Verdict 
     write(world, version, Lineage { state: LineageState::Paused, pinned: Some(archive), ..lineage.next(Nonce(nonce)) })
 }
 
-/// Returns the latest restore point among the backups and the final snapshot `kept`. `Err` is the verdict to return
-/// first.
+/// Returns the latest restore point among the backups and the final snapshot `kept`. `Err` is the verdict that the
+/// caller must return instead.
 fn furthest(world: &World, lineage: &Lineage, kept: Option<Pinned>) -> Result<Pinned, Verdict> {
     let lineage = Lineage { pinned: kept, ..lineage.clone() };
     let (Source { archive, epoch, revision, .. }, _) = restore_point::latest(world, &lineage).map_err(Verdict::Wait)?;

@@ -34,7 +34,8 @@ pub fn consider(world: &World) -> Verdict {
             Verdict::Idle
         };
     }
-    // An initial member that never served joins the new claim (`found`) or replaces it if it stalls (`claim`).
+    // An initial member that never served either joins the new claim (`start_epoch`), or replaces that claim if it
+    // stalls (`claim`).
     let is_named = world.node().is_some_and(|me| lineage.founder(me).is_some());
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
     let founds_again = never_served && lineage.state == LineageState::Forming && (is_named || is_newer);

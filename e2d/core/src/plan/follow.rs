@@ -63,7 +63,7 @@ pub fn consider(world: &World) -> Verdict {
 /// Reconstructs the lost lineage object.
 fn past(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage> {
     let ours = view.archives.iter().filter(|archive| archive.lineage == id && archive.epoch != Epoch(0));
-    // Entries that only a sealed disk had were rejected if a later term exists.
+    // Uncommitted entries that only a sealed disk had were discarded if a snapshot from a later term exists.
     let newest =
         ours.max_by_key(|archive| (archive.epoch, archive.term, archive.reaches, !archive.sealed, archive.index));
     let closed = view.closed.iter().filter(|closed| closed.lineage.is_none_or(|of| of == id));

@@ -30,7 +30,7 @@ const REPORT_DELAY: Duration = Duration::from_secs(2);
 /// The maximum age of the store read which shows that an epoch is still forming.
 const MAX_READ_AGE: Duration = Duration::from_secs(2);
 
-/// Considers the claim that names this node.
+/// Considers the next step for a node that the current claim names as an initial member.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (Some(me), Some(lineage)) = (world.node(), world.lineage()) else { return Verdict::Idle };
@@ -48,7 +48,8 @@ pub fn consider(world: &World) -> Verdict {
     }
     match (world.state.phase, lineage.state) {
         (Phase::Empty | Phase::Founding, LineageState::Forming) if !promised => promise(world, lineage, founder),
-        // Late for a restore, but still listed. A bootstrap waits for all its members.
+        // This node is late for a restore, but still in the member list. A bootstrap cannot get here, because it waits
+        // for all its members.
         (Phase::Empty | Phase::Founding, LineageState::Live)
             if !promised && lineage.recorded(me).is_some_and(|member| !member.started) =>
         {
@@ -101,7 +102,7 @@ fn promise(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
     Verdict::Act(Action::Remember(Box::new(state)))
 }
 
-/// Waits until this node's own store read shows the claim (see `shared`).
+/// Returns a wait until this node's own store read shows the claim (see `shared_store`).
 fn not_in_our_store(world: &World, lineage: &Lineage) -> Option<Verdict> {
     if world.store_view().is_none() {
         return Some(Verdict::Wait(store::wait_reason(world)));
@@ -121,7 +122,7 @@ fn advance(world: &World, lineage: &Lineage, founder: &Founder) -> Verdict {
     if live && world.runs().is_none() && is_deserted(world, lineage) {
         return retire(world, "this initial member never started, and no other member has data".to_owned());
     }
-    // Its snapshot may be pruned or damaged by now.
+    // A removed member must not restore: the claim's snapshot may be pruned or damaged by now.
     let member = lineage.founder_member(founder);
     if live && !world.state.ran && !has_data && lineage.members.iter().all(|listed| listed.member != member) {
         return retire(world, format!("initial member {member} was removed from the cluster before it started"));
@@ -363,7 +364,8 @@ fn reopen(world: &World, lineage: &Lineage) -> Verdict {
         founds && (word.etcd == EtcdWord::Gated || word.phase == Phase::Member) && !word.serves_clients()
     };
     let founders = u32::try_from(lineage.claim.founders.len()).unwrap_or(1);
-    // Loading scales with the data, whereas a member that responds without serving may be stuck.
+    // Loading time grows with the data, so it gets a long timeout. A member that responds without serving may be stuck,
+    // so it gets a short one.
     let is_worth_it = |node: NodeId, word: &Word| {
         let patience = if word.progress.is_none() { health::SLOW_STEP_TIMEOUT } else { STRAGGLER_TIMEOUT * founders };
         let since = world.peers.get(&node).map_or(world.lineage_since, |peer| peer.steady_since);

@@ -8,7 +8,7 @@ use crate::observe::World;
 use crate::query::loss;
 use crate::verdict::Verdict;
 
-/// Considers a copy that is newer than the one on this disk.
+/// Considers persisting a copy of the lineage object that is newer than the one on this disk.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(newest) = newest(world) else { return Verdict::Idle };
@@ -39,7 +39,8 @@ fn newest(world: &World) -> Option<&Lineage> {
             let served = |copy: &&Lineage| copy.lineage != known.lineage && is_served(world, copy.lineage);
             return world.copies.values().filter(served).max_by_key(order);
         }
-        // A member that remembers another lineage accepts any copy of its own.
+        // If the saved copy is of a different lineage than this member's, any copy of the member's own lineage replaces
+        // it.
         let bound = world.state.place.map(|place| place.lineage).filter(|bound| *bound != LineageId(0));
         return match bound.filter(|bound| *bound != known.lineage) {
             Some(bound) => seen.filter(|copy| copy.lineage == bound).max_by_key(order),

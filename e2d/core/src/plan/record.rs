@@ -1,4 +1,4 @@
-//! Keeps the lineage object's member list and gossip-key mark up to date.
+//! Keeps the lineage object's member list and owner mark up to date.
 //!
 //! A later epoch must prove these members lost, so the leader writes the list after every change. It reads etcd's list
 //! *after* the version that it replaces.
@@ -56,7 +56,7 @@ fn rewrite(world: &World) -> Verdict {
     };
     let mine = known.lineage == place.lineage && known.claim.nonce == place.claim && known.state == LineageState::Live;
     let Some(members) = world.members().filter(|_| mine) else { return Verdict::Idle };
-    // Never claim a store with another cluster's backups; `archive` reports the conflict.
+    // Never claim a store with another cluster's backups; the snapshot decision reports the conflict.
     if view.lineage.is_none() && view.foreign_archive(place.lineage).is_some() {
         return Verdict::Idle;
     }

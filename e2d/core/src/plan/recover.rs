@@ -1,7 +1,6 @@
 //! Requests recovery from permanent quorum loss under `--quorum-loss-policy=auto` (S3).
 //!
-//! A timeout never triggers it. [`super::ending`] proves again that the epoch is over before it carries the request
-//! out.
+//! A timeout never triggers it. [`super::ending`] proves again that the epoch is over before it executes the request.
 
 use crate::action::Action;
 use crate::ending::{Ending, Next};
@@ -21,7 +20,7 @@ use crate::{quorum, safety};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How long the proofs must hold, in case a disk is being moved.
+/// How long the proofs of loss must remain valid before recovery starts, in case a disk is being moved.
 const CONFIRM_FOR: Duration = Duration::from_secs(10);
 
 /// Considers automatic recovery.
@@ -92,7 +91,7 @@ fn damaged_since(world: &World, lineage: &Lineage) -> BTreeMap<NodeId, Moment> {
 /// Returns whether no final snapshot has shown the current data to be sound. This keeps a bad flag from triggering one
 /// recovery after another.
 fn is_untested(world: &World) -> bool {
-    // Keep restarting etcd if the test is on hold, or was inconclusive.
+    // Keep restarting etcd if a hold blocks the final snapshot, or if it repeatedly failed without a result.
     if world.hold.is_some() || world.failures.get(&Kind::Conserve).is_some_and(|failure| failure.count >= 3) {
         return false;
     }

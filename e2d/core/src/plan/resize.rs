@@ -1,4 +1,5 @@
-//! Carries out a resize or drain (S4, S5). `learner` adds the members; this decision removes them and ends the request.
+//! Executes a resize or drain (S4, S5). `learner` adds the members; this decision removes them and completes the
+//! request.
 //!
 //! A healthy member is removed only because the lineage object asks for it, never because of a node's size flag.
 

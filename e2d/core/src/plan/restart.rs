@@ -31,7 +31,7 @@ pub fn consider(world: &World) -> Verdict {
     }
     let data = match &world.data {
         Some(DataDir::Member(data)) => data,
-        // It never took part in raft, so nothing is lost.
+        // The member never took part in raft, so retiring its node ID loses nothing.
         Some(DataDir::Unlogged(_)) if loss::is_joining_lost_cluster(world) => {
             return retire(world, "all other members were lost before this node finished joining".to_owned());
         }

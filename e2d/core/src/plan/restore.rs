@@ -1,8 +1,10 @@
 //! Starts a new epoch from one backup after the previous epoch has ended (S3, S7, S15).
 //!
-//! Either every recorded member is proved lost, sealed or empty, which a timeout never shows, and no reachable node has
-//! data, and members that look replaced have failed a [challenge](crate::liveness). Or the paused lineage object
-//! names the backup (see [`super::ending`]).
+//! A restore starts in one of two cases:
+//!
+//! * Every stored member is proved lost, sealed or empty, no reachable node has data, and members that look replaced
+//!   have not answered a [challenge](crate::liveness). A timeout is never such proof.
+//! * The paused lineage object names the backup to restore (see [`super::ending`]).
 
 pub use crate::query::restore_point::bump;
 

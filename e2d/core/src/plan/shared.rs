@@ -17,7 +17,7 @@ use std::time::Duration;
 /// How long a node publishes the disagreement before exiting, so that its peer exits too.
 const ANNOUNCE_FOR: Duration = Duration::from_secs(3);
 
-/// Considers whether the others see the same store.
+/// Considers whether the peers see the same backup store as this node.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if let Some(Trouble::ForeignOwner(what)) = world.trouble.as_ref().map(|seen| &seen.value)

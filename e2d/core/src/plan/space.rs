@@ -19,7 +19,7 @@ const FREED_WITHIN: Duration = Duration::from_secs(3);
 /// The retry interval, in case keys have been deleted.
 const RETRY_AFTER: Duration = Duration::from_mins(1);
 
-/// Considers the next step.
+/// Considers the next step of a NOSPACE recovery.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let (true, Some(members), Some(status)) = (world.leads(), world.members(), world.status()) else {
@@ -65,7 +65,8 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Wait(Reason::QuotaUsedUp { member: largest.id, space: *space })
 }
 
-/// Returns whether a member has not been defragmented since the compaction, or would gain much again.
+/// Returns whether a member has not been defragmented since the compaction, or could again reclaim a tenth of its
+/// quota.
 fn is_due(world: &World, member: MemberId, space: Space) -> bool {
     let compacted = world.upkeep.compacted.as_ref().map(|seen| seen.at);
     let last = world.upkeep.defragmented.get(&member).filter(|last| Some(last.at) >= compacted);

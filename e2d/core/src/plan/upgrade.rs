@@ -17,7 +17,7 @@ use crate::upgrade;
 use crate::verdict::Verdict;
 use crate::version::Release;
 
-/// The most no-op entries in one action, during which no member can be replaced.
+/// The maximum number of no-op entries in one action. No member can be replaced while the action runs.
 const BATCH: u64 = 2_600;
 
 /// Considers restarting the local etcd on the target version, and blocks the start of an incompatible one.

@@ -77,7 +77,8 @@ pub fn consider(world: &World) -> Verdict {
 /// The most nodes to search for a compatible set: 120 sets of three, or 252 of five.
 const MAX_CANDIDATES: usize = 10;
 
-/// Returns the first set that its nodes' votes allow, trying the latest votes, then `chosen`, then all others.
+/// Returns the first set of initial members that is compatible with its nodes' earlier votes. It tries the latest
+/// votes, then `chosen`, then all other sets.
 fn fitting(world: &World, me: NodeId, chosen: BTreeSet<NodeId>) -> Option<BTreeSet<NodeId>> {
     let own = node_state::word(world);
     let here: BTreeMap<NodeId, &Word> = world.words().chain([(me, &own)]).collect();

@@ -8,13 +8,13 @@ use crate::safety;
 use crate::word::StoreWord;
 use std::time::Duration;
 
-/// How long a store read may miss a new snapshot. A read is timestamped when it ends.
+/// How long a store poll may miss a new snapshot. A poll is timestamped when it ends.
 const SETTLE: Duration = Duration::from_mins(1);
-/// The shortest time between a snapshot and one for an auth change. Such changes come in bursts.
+/// The minimum time since the last snapshot before an auth change triggers another. Such changes come in bursts.
 const AUTH_SNAPSHOT_GAP: Duration = Duration::from_secs(2);
 /// How long the leader may lack store access before another node takes over.
 const TAKEOVER_AFTER: Duration = Duration::from_mins(1);
-/// The replay cost that never triggers an early snapshot. It adds a few seconds to a restore.
+/// A delta replay cost up to this never triggers an early snapshot. It adds a few seconds to a restore.
 const CHEAP_REPLAY: u64 = 256 << 20;
 /// The most snapshots that replay cost can trigger in one snapshot interval.
 const MAX_PER_INTERVAL: u32 = 12;
@@ -86,7 +86,8 @@ pub(crate) fn is_writer(world: &World) -> bool {
     world.policy.has_store && !world.policy.archive_interval.is_zero() && is_responsible(world)
 }
 
-/// The leader is responsible. If its e2d is down or lacks store access, so is the lowest serving node with access.
+/// Returns whether this node is responsible for backups. The leader's node is. If that e2d is down or lacks store
+/// access, so is the serving node with the lowest ID that has access.
 fn is_responsible(world: &World) -> bool {
     if world.leads() {
         return true;

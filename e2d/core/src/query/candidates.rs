@@ -12,13 +12,13 @@ use std::collections::{BTreeMap, VecDeque};
 
 /// The initial members for a bootstrap.
 pub(crate) enum Candidates {
-    /// Exactly N nodes.
+    /// Exactly as many nodes as the cluster size.
     Complete(Vec<Founder>),
     /// The bootstrap is blocked.
     Wait(Reason),
 }
 
-/// Returns N empty nodes, provided that no reachable node has data.
+/// Returns as many empty nodes as the cluster size, provided that no reachable node has data.
 pub(crate) fn for_bootstrap(world: &World) -> Candidates {
     let unheard: Vec<NodeId> = world.visible().filter(|(_, peer)| peer.word.is_none()).map(|(node, _)| node).collect();
     if !unheard.is_empty() {
@@ -48,8 +48,8 @@ pub(crate) fn for_bootstrap(world: &World) -> Candidates {
     Candidates::Complete(chosen)
 }
 
-/// Chooses up to N `wanted` nodes, including this one, round-robin by zone and then by node ID. Nodes with the same
-/// view choose the same set.
+/// Chooses `wanted` nodes up to the cluster size, with this node as a candidate too, round-robin by zone and then by
+/// node ID. Nodes with the same view choose the same set.
 pub(crate) fn choose(world: &World, wanted: impl Fn(&Word) -> bool) -> Vec<Founder> {
     let mut zones: BTreeMap<Option<String>, Vec<Founder>> = BTreeMap::new();
     let own = node_state::word(world);

@@ -1,4 +1,5 @@
-//! Whether members that are proved gone only by their address have failed a challenge (S1). See [`crate::liveness`].
+//! Evaluates the challenge of members whose only proof of loss is a new machine at their address (S1). See
+//! [`crate::liveness`].
 
 use crate::id::{MemberId, Revision};
 use crate::lineage::{Lineage, LineageState, Recorded};
@@ -12,7 +13,8 @@ pub const TIMEOUT: Duration = Duration::from_secs(18);
 /// How long a recorded shutdown waits for EC2's first reply, which could contradict it.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Returns the unreachable members whose loss rests on their address alone. There are none while the epoch serves.
+/// Returns the unreachable members whose only proof of loss is a new machine at their address. There are none while the
+/// epoch has quorum.
 pub(crate) fn suspects<'a>(world: &World, lineage: &'a Lineage) -> Vec<&'a Recorded> {
     if !world.policy.has_store || has_quorum(world) {
         return vec![];
@@ -64,8 +66,9 @@ pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Re
     Ok(Some(format!("no replaced member answered a challenge in the backup store for {} s", TIMEOUT.as_secs())))
 }
 
-/// Returns why this node is in a copy of the cluster's network: an unreachable member has answered its challenge, or
-/// the epoch kept writing deltas. This does not expire, or the copy would take over during the cluster's next outage.
+/// Returns the evidence that this node is in a copy of the cluster's network: an unreachable member has answered its
+/// challenge, or the epoch kept writing deltas. The evidence does not expire, or the copy would take over during the
+/// cluster's next outage.
 pub(crate) fn refutation(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Option<Reason> {
     // A forming epoch still lists the members of the epoch that was challenged.
     let challenged = world.epoch_end.liveness.as_ref().filter(|_| !has_quorum(world))?;

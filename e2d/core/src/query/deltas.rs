@@ -11,9 +11,9 @@ use crate::query::backup;
 /// A stream of deltas to write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Recording {
-    /// The cluster that they come from.
+    /// The cluster that the deltas come from.
     pub place: Place,
-    /// The revision that the store already reaches.
+    /// The revision that the stored backups already reach.
     pub from: Revision,
 }
 

@@ -38,7 +38,7 @@ pub(crate) fn voters(world: &World) -> impl Iterator<Item = &Recorded> {
     members.iter().filter(|member| !member.learner)
 }
 
-/// Returns the number of voters that quorum checks assume. During a shrink or drain there are more than the size.
+/// Returns the number of voters that quorum checks assume. During a shrink or drain, it exceeds the configured size.
 pub(crate) fn full_strength(world: &World) -> usize {
     world.size().max(voters(world).count())
 }

@@ -9,8 +9,8 @@ use crate::reason::Reason;
 use crate::safety;
 use crate::word::Word;
 
-/// Proves that the epoch is over: every recorded member is lost, sealed or empty, and no reachable node has unsealed
-/// data.
+/// Proves that the epoch is over: every stored member is lost, sealed or empty, and no reachable node has unsealed
+/// data. Returns one line of evidence per member.
 pub(crate) fn all_gone(world: &World, lineage: &Lineage) -> Result<Vec<String>, Reason> {
     let own = node_state::word(world);
     let sealed = |member: &Recorded| {

@@ -1,4 +1,4 @@
-//! This node's place in its cluster: the last known voters, its own address and invitations to join.
+//! This node's membership in its cluster: the last known voters, its own address and invitations to join.
 
 use crate::id::{LineageId, NodeId};
 use crate::lineage::{LineageState, Recorded};
@@ -53,7 +53,7 @@ pub fn fellows(world: &World, place: &Place) -> Fellows {
     let voters = listed.len().max(1) + usize::from(joins);
     // Members without e2d cannot answer, and must not block an adoption.
     let others = nodes.iter().filter(|node| Some(**node) != world.node()).count();
-    // A member may have got its e2d after the list was made. Its answer counts, but is not required.
+    // A member may have come under e2d's management after the list was saved. Its answer counts, but is not required.
     for member in listed.iter().filter(|member| member.node.is_none()) {
         let is_member = |theirs: Place| (theirs.cluster, theirs.member) == (place.cluster, member.member);
         let reported = world.words().find(|(node, word)| word.place.is_some_and(is_member) && !nodes.contains(node));
@@ -62,7 +62,7 @@ pub fn fellows(world: &World, place: &Place) -> Fellows {
     Fellows { nodes, voters, needed: quorum::majority(voters).min(1 + others) }
 }
 
-/// Returns whether `place` is in an adopted cluster that has no lineage yet.
+/// Returns whether this member belongs to an adopted cluster that has no lineage yet.
 #[must_use]
 pub fn is_unrecorded(place: &Place) -> bool {
     place.lineage == LineageId(0)

@@ -39,8 +39,8 @@ pub(crate) fn unverified(world: &World, lineage: &Lineage) -> Option<ArchiveId> 
     newest(world, lineage)?.unread.filter(|_| !has_failed)
 }
 
-/// Returns the revision bump: past every known revision, plus the configured bump for each epoch since the snapshot. An
-/// epoch may have served clients and ended without a snapshot (S9).
+/// Returns the revision bump: enough to pass every known revision, plus the configured bump for each epoch since the
+/// snapshot. An epoch may have served clients and ended without a snapshot (S9).
 #[must_use]
 pub fn bump(world: &World, lineage: &Lineage, taken_in: Epoch, ends: Revision) -> u64 {
     let epochs = lineage.epoch.next().0.saturating_sub(taken_in.0);
@@ -52,10 +52,8 @@ pub fn bump(world: &World, lineage: &Lineage, taken_in: Epoch, ends: Revision) -
     world.policy.bump.saturating_mul(epochs).saturating_add(undone)
 }
 
-/// Returns `source` if it is not known to be damaged, else an equivalent source.
-///
-/// # Errors
-/// Every other snapshot would lose data.
+/// Returns `source` if it is not known to be damaged, else an equivalent source. Fails if every other snapshot would
+/// lose data.
 pub(crate) fn undamaged(world: &World, lineage: &Lineage, source: Source) -> Result<Source, Reason> {
     let Some(view) = world.last_store_view() else { return Ok(source) };
     if !view.damaged.iter().any(|damaged| damaged.id == source.archive) {
@@ -82,14 +80,14 @@ pub(crate) fn auth_veto(world: &World, source: Source) -> Option<Reason> {
     Some(Reason::SnapshotAuth(source.archive, veto))
 }
 
-/// Describes what is left without the damaged `snapshot`.
+/// Returns the wait for a damaged `snapshot`, with the restore point that the remaining backups reach.
 fn data_loss(world: &World, lineage: &Lineage, snapshot: ArchiveId, epoch: Epoch, revision: Revision) -> Reason {
     let left = furthest(world, lineage);
     Reason::SnapshotDamaged { snapshot, wanted: (epoch, revision), left }
 }
 
 /// Returns a snapshot newer than `found` that this node cannot open. It blocks the restore, because another node or an
-/// operator may be able to (S3, S15).
+/// operator may be able to open it (S3, S15).
 fn unreadable<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -> Option<&'a ClosedArchive> {
     let closed = world.store_view().into_iter().flat_map(|view| &view.closed);
     let bounds = bounds(world, lineage);
@@ -102,7 +100,7 @@ fn unreadable<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>
     found.is_none_or(is_newer).then_some(newest)
 }
 
-/// Returns a damaged snapshot that held more than `found` reaches.
+/// Returns a damaged snapshot that is newer than the revision that `found` reaches.
 fn damaged<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -> Option<&'a DamagedArchive> {
     let reached = found.map(|found| (found.archive.epoch, found.revision))?;
     let bounds = bounds(world, lineage);
@@ -115,7 +113,7 @@ fn damaged<'a>(world: &'a World, lineage: &Lineage, found: Option<&Found<'_>>) -
     counted.max_by_key(position).filter(|archive| position(archive) > reached)
 }
 
-/// Returns the epoch and revision that the sound backups reach.
+/// Returns the epoch and revision that the undamaged backups reach.
 fn furthest(world: &World, lineage: &Lineage) -> Option<(Epoch, Revision)> {
     newest(world, lineage).map(|found| (found.archive.epoch, found.revision))
 }
@@ -128,7 +126,6 @@ fn bounds(world: &World, lineage: &Lineage) -> Vec<(Epoch, Revision)> {
 
 /// A candidate restore point.
 struct Found<'a> {
-    /// The snapshot.
     archive: &'a ArchiveSeen,
     /// The revision that its deltas reach.
     revision: Revision,
@@ -150,7 +147,8 @@ fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Found<'a>> {
     };
     let leads_to = |archive: &ArchiveSeen| {
         let bound = bounds.iter().find(|(of, _)| *of == archive.epoch && archive.epoch < lineage.epoch);
-        // An epoch's source still reaches its restore point; the store reports reach only for recent snapshots.
+        // A snapshot that an epoch was restored from still reaches that restore point, although the store reports
+        // `reaches` only for recent snapshots.
         let began = lineage.sources().any(|source| source.archive == archive.id);
         bound.map_or(archive.reaches, |(_, last)| if began { *last } else { archive.reaches.min(*last) })
     };

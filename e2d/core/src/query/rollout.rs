@@ -163,7 +163,8 @@ fn restarting(world: &World, rollout: &Rollout) -> Option<Condition> {
     Some(Condition::new(Code::UpgradeInProgress, format!("waiting for {name} to be healthy after its restart")))
 }
 
-/// etcd 3.7 panics on the v2 entries that 3.5 leaves in the WAL, unless a raft snapshot follows them.
+/// Returns how many more raft entries are needed to force a raft snapshot before an upgrade to etcd 3.7. That version
+/// panics on the v2 entries that 3.5 leaves in the WAL, unless a raft snapshot follows them.
 fn entries_to_snapshot(world: &World, version: Release, rollout: &Rollout) -> u64 {
     if (rollout.from.minor, version.minor) != (6, 7) || rollout.reverting {
         return 0;
@@ -194,7 +195,8 @@ fn next_turn(world: &World, target: &Target, rollout: &Rollout, voters: &[Voter]
     }))
 }
 
-/// Ends with another snapshot, because a downgraded etcd cannot restore the earlier ones.
+/// Returns the closing stages of a rollout. They include another snapshot, because a downgraded etcd cannot restore the
+/// earlier ones.
 fn finish(world: &World, target: &Target, rollout: &Rollout, voters: &[Voter]) -> Stage {
     let minor = target.version.minor;
     if voters.iter().any(|voter| voter.server.cluster != Some(minor)) {

@@ -58,8 +58,8 @@ pub(crate) fn disagreement(world: &World) -> Option<(NodeId, LineageId, Duration
     others.max_by_key(|(node, _, since)| (*since, *node))
 }
 
-/// Returns whether the store has backups but no lineage object. It is then shared, and a quorum will rewrite the
-/// object.
+/// Returns whether the store has backups but no lineage object. The store then counts as shared, and a cluster with
+/// quorum will rewrite the object.
 pub(crate) fn is_lineage_deleted(world: &World) -> bool {
     let has_backups = |view: &StoreView| !view.archives.is_empty() || view.others != Others::Nothing;
     world.store_view().is_some_and(|view| view.lineage.is_none() && has_backups(view))

@@ -13,7 +13,7 @@ const DISCOVERY_WITHIN: Duration = Duration::from_secs(5);
 /// How long after its start a node waits for running instances in other zones to boot.
 const BOOT_WITHIN: Duration = Duration::from_mins(1);
 
-/// Returns a reason to wait if discovery lists a zone that would spread `founders` better.
+/// Returns a reason to wait if discovery lists a zone that would spread the initial members better.
 pub(crate) fn pending(world: &World, founders: &[Founder]) -> Option<Reason> {
     let covered: BTreeSet<&str> = founders.iter().filter_map(|founder| zone_of(world, founder.node)).collect();
     let (wanted, timeout) = match &world.cloud.zones {

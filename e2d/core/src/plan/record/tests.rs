@@ -16,7 +16,7 @@ fn member(id: u64, name: &str) -> Member {
     Member { id: MemberId(id), name: name.to_owned(), peer_url, more_urls: vec![], learner: false }
 }
 
-/// A leader, member 1 on node 0x11, whose list and store are fresh and say the same.
+/// Returns the world of a leader, member 1 on node 0x11, whose member list is fresh and matches the stored one.
 fn leader() -> World {
     let now = Moment(1_000_000_000);
     let identity = Identity { node: NodeId(0x11), machine: "m1".to_owned(), mounted: true, former: vec![] };
@@ -69,7 +69,7 @@ fn list(world: &mut World, members: Vec<Member>) {
     world.etcd.members = Some(Seen { value: members, at: world.now });
 }
 
-/// The lineage, known and stored, to be changed; the store was looked at just now.
+/// Simulates a fresh store poll that returns the known lineage object, and returns the stored copy for modification.
 fn stored(world: &mut World) -> &mut Lineage {
     let lineage = world.recall.lineage.clone().unwrap();
     let value = StoreView { lineage: Some((lineage, Version("v4".to_owned()))), ..StoreView::default() };
@@ -90,7 +90,7 @@ fn what_the_record_says_already_is_not_written_again() {
     assert_eq!(consider(&leader()), Verdict::Idle);
 }
 
-/// A member is told from the disk at the end of its name; a plain name is nobody's.
+/// A member whose name has no node ID suffix has no node.
 #[test]
 fn a_member_is_the_disk_that_its_name_ends_with() {
     let nodes: Vec<Option<NodeId>> =
@@ -101,7 +101,8 @@ fn a_member_is_the_disk_that_its_name_ends_with() {
     assert_eq!(nodes, [Some(NodeId(0x33)), None, None]);
 }
 
-/// A learner has no name before it runs: this leader knows whom it added it for, others the record.
+/// A learner has no name until it starts. The leader that added it knows its node, and other nodes read it from the
+/// stored member list.
 #[test]
 fn a_learner_is_the_disk_that_it_was_added_for() {
     let mut world = leader();
@@ -114,7 +115,7 @@ fn a_learner_is_the_disk_that_it_was_added_for() {
     assert_eq!(of(&world, world.members().unwrap())[1].node, Some(NodeId(0x33)));
 }
 
-/// What proves a member's death later is what its machine was when it was first recorded.
+/// A later proof that a member is gone relies on its machine details as they were first stored.
 #[test]
 fn the_machine_of_a_member_is_kept_as_it_was() {
     let mut world = leader();
@@ -130,7 +131,8 @@ fn the_machine_of_a_member_is_kept_as_it_was() {
     assert_eq!(of(&world, world.members().unwrap()), record, "a lost mount does not rewrite the record");
 }
 
-/// S1: the record is read after the version that it replaces, or a change between the two is lost.
+/// S1: etcd's member list must be read after the lineage version that it replaces, or a change between the two reads is
+/// lost.
 #[test]
 fn the_list_is_read_after_the_version_it_replaces() {
     let mut world = leader();
@@ -140,7 +142,7 @@ fn the_list_is_read_after_the_version_it_replaces() {
     assert_eq!(consider(&world), Verdict::Wait(Reason::ListTooOld));
 }
 
-/// A cluster writes its own record alone, and only while it is live.
+/// A leader updates the member list only for its own claim, and only while the epoch is live.
 #[test]
 fn another_epoch_is_not_recorded() {
     let mut world = leader();
@@ -151,7 +153,8 @@ fn another_epoch_is_not_recorded() {
     assert_eq!(consider(&world), Verdict::Idle);
 }
 
-/// The object vanished while a quorum lives: it is written again, and only if there is none.
+/// If the lineage object disappears while the cluster has quorum, the leader recreates it, on condition that it does
+/// not exist.
 #[test]
 fn a_vanished_object_is_put_back() {
     let mut world = leader();
@@ -164,7 +167,8 @@ fn a_vanished_object_is_put_back() {
     assert_eq!(consider(&world), Verdict::Idle);
 }
 
-/// S3, S11: the founders of a restore bear their names in etcd's list before their etcd has run: one that comes late has not.
+/// S3, S11: after a restore, etcd lists the initial members by name before they have run, so a name does not prove that
+/// a late member has started.
 #[test]
 fn a_restored_founder_has_run_when_it_was_seen_to() {
     let founder = |n: u64| crate::lineage::Founder {
