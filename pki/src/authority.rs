@@ -25,56 +25,56 @@ use zeroize::Zeroizing;
 mod files;
 pub use files::{AuthorityFiles, Existing, LoadError, SaveError, Saved};
 
-/// The life of an authority: ten years of 365 days.
+/// The lifetime of a CA certificate: ten 365-day years.
 pub const AUTHORITY_LIFE: SignedDuration = SignedDuration::from_hours(10 * 365 * 24);
 
-/// An authority with its private key.
+/// A CA certificate and its private key.
 pub struct Authority {
     certificate: Certificate,
     key: PrivateKey,
-    /// How its certificates name it: what rcgen takes instead of a certificate.
+    /// The issuer name and key ID for issued certificates. rcgen takes these parameters instead of the CA certificate.
     issuer: CertificateParams,
 }
 
-/// Why there is no authority. Nothing was written.
+/// An error creating, parsing or signing with a CA. No file was written.
 #[derive(Debug, thiserror::Error)]
 pub enum AuthorityError {
-    /// The key cannot be read or made.
+    /// The private key cannot be parsed or generated.
     #[error("invalid CA private key")]
     Key(#[from] KeyError),
-    /// The text does not hold a certificate.
+    /// The PEM input contains no certificate.
     #[error("cannot parse the CA certificate")]
     Pem(#[from] PemError),
-    /// It holds a damaged one.
+    /// The certificate is malformed.
     #[error("cannot parse the CA certificate")]
     Certificate(#[from] CertificateError),
-    /// No certificate of the text has the public part of the key.
+    /// No certificate in the PEM input matches the private key.
     #[error("private key does not match the certificate for {0}")]
     Mismatch(String),
-    /// It may not issue certificates.
+    /// The certificate is not allowed to sign certificates.
     #[error("certificate for {0} is not a CA certificate: it has CA:FALSE or lacks the keyCertSign key usage")]
     NotAnAuthority(String),
-    /// It cannot be named as the issuer byte by byte, so that its certificates would not verify.
+    /// rcgen cannot reproduce the CA's subject byte for byte as an issuer name, so issued certificates would not
+    /// verify.
     #[error("CA subject {0} has an unsupported encoding and cannot be used as an issuer name")]
     Subject(String),
-    /// The name cannot be written.
+    /// The subject cannot be encoded.
     #[error(transparent)]
     Name(#[from] NameError),
-    /// The clock shows a time that no certificate can bear.
+    /// The current time is outside the range that X.509 can represent.
     #[error("time {0} is outside the supported years 1970 to 9999")]
     Clock(Timestamp),
-    /// The library that writes certificates failed.
+    /// rcgen failed to generate the certificate.
     #[error("cannot generate the certificate for {name}")]
     Write {
-        /// Whom it is about.
+        /// The certificate's subject.
         name: String,
-        /// What the library said.
         source: rcgen::Error,
     },
 }
 
 impl Authority {
-    /// The subject of the old program's authority, with town and state each in its place.
+    /// Returns the subject that Go e2d gave its CA, with the locality and state in their correct attributes.
     #[must_use]
     pub fn default_name() -> Name {
         Name::new("e2d-ca")
@@ -84,8 +84,8 @@ impl Authority {
             .with(Attribute::Organization, "Critical Stack")
     }
 
-    /// Makes an authority of its own: a new key, and a certificate of [`AUTHORITY_LIFE`] that may issue
-    /// leaves but no further authorities.
+    /// Creates a self-signed CA with a new key. It is valid for [`AUTHORITY_LIFE`] and can sign leaf certificates but
+    /// not intermediate CAs.
     pub fn create(name: &Name, key_type: KeyType, now: Timestamp) -> Result<Self, AuthorityError> {
         Self::with_key(name, PrivateKey::generate(key_type)?, now)
     }
@@ -103,8 +103,8 @@ impl Authority {
         Self::new(Certificate::parse(written.der().clone())?, key)
     }
 
-    /// Reads an authority from PEM. Of several certificates, as a bundle holds them while one authority
-    /// follows another, the one that belongs to the key is taken.
+    /// Parses a CA from PEM. If `certificate` is a bundle, as during a CA rotation, uses the certificate that matches
+    /// the key.
     pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self, AuthorityError> {
         let key = PrivateKey::from_pem(key)?;
         let candidates = pem::certificates(certificate)?;
@@ -117,7 +117,7 @@ impl Authority {
         }
     }
 
-    /// `certificate` is known to belong to `key`.
+    /// The caller must have checked that `certificate` matches `key`.
     fn new(certificate: Certificate, key: PrivateKey) -> Result<Self, AuthorityError> {
         let subject = certificate.subject.to_string();
         let may_sign = certificate.key_usages.is_empty() || certificate.key_usages.contains(&"keyCertSign");
@@ -131,26 +131,26 @@ impl Authority {
             issuer.key_identifier_method = KeyIdMethod::PreSpecified(id);
         }
         let authority = Self { certificate, key, issuer };
-        // rcgen keeps one attribute of each kind, so the only sure way is to look at what it writes.
+        // rcgen keeps only one attribute of each type, so sign a trial certificate and compare its issuer with the CA's
+        // subject.
         let trial = authority.issuer.self_signed(&authority.key);
         let trial = trial.map_err(|source| AuthorityError::Write { name: subject.clone(), source })?;
         let trial = Certificate::parse(trial.der().clone())?;
         if trial.issuer_der() == authority.certificate.subject_der() { Ok(authority) } else { Err(unrepeatable()) }
     }
 
-    /// The authority's own certificate.
     #[must_use]
     pub fn certificate(&self) -> &Certificate {
         &self.certificate
     }
 
-    /// The authority's own certificate as text.
     #[must_use]
     pub fn certificate_pem(&self) -> String {
         pem::encode("CERTIFICATE", self.certificate.der()).to_string()
     }
 
-    /// A leaf with a new key, both as PEM, for whoever keeps them in memory. It is valid from an hour before `now`.
+    /// Generates a key and issues a certificate for it without writing files. Returns both as PEM. The certificate is
+    /// backdated by one hour.
     pub fn lend(&self, leaf: &Leaf, now: Timestamp) -> Result<(String, Zeroizing<String>), AuthorityError> {
         let key = PrivateKey::generate(leaf.key_type)?;
         let validity = Validity::from(now, BACKDATED, leaf.life).ok_or(AuthorityError::Clock(now))?;
@@ -158,13 +158,12 @@ impl Authority {
         Ok((pem::encode("CERTIFICATE", certificate.der()).to_string(), key.to_pem()?))
     }
 
-    /// The private key as text: see [`PrivateKey::to_pem`] for its form.
+    /// Returns the private key as PEM, in the format of [`PrivateKey::to_pem`].
     pub fn key_pem(&self) -> Result<Zeroizing<String>, KeyError> {
         self.key.to_pem()
     }
 
-    /// Issues a certificate for `key`, with a random serial number of 128 bits. Everything else about
-    /// it was decided before.
+    /// Signs a certificate for `key` as specified by `leaf` and `validity`, with a random 128-bit serial number.
     pub fn issue(&self, leaf: &Leaf, key: &PrivateKey, validity: Validity) -> Result<Certificate, AuthorityError> {
         let failed = |source| AuthorityError::Write { name: leaf.subject.to_string(), source };
         let mut params = CertificateParams::default();
@@ -173,7 +172,7 @@ impl Authority {
         params.use_authority_key_identifier_extension = self.certificate.subject_key_id.is_some();
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         if key.is_rsa() {
-            // The key exchange of TLS 1.2's oldest suites, which etcd still offers.
+            // Needed for RSA key exchange in the oldest TLS 1.2 cipher suites, which etcd still offers.
             params.key_usages.push(KeyUsagePurpose::KeyEncipherment);
         }
         if leaf.usage.serves() {
@@ -203,7 +202,8 @@ impl fmt::Debug for Authority {
     }
 }
 
-/// 128 random bits (RFC 5280, section 4.1.2.2, allows up to 159 that are not negative).
+/// Returns a serial number of 128 random bits. RFC 5280, section 4.1.2.2, allows a non-negative number of up to 159
+/// bits.
 fn random_serial() -> Result<SerialNumber, KeyError> {
     let mut serial = [0; 16];
     aws_lc_rs::rand::fill(&mut serial).map_err(|_| KeyError::Library)?;
@@ -219,7 +219,8 @@ fn key_id(der: &CertificateDer<'_>) -> Option<Vec<u8>> {
     })
 }
 
-/// A certificate's subject in the encodings that it has. `None`: an encoding that cannot be written.
+/// Copies a certificate's subject, preserving each attribute's ASN.1 string type. Returns `None` if rcgen cannot write
+/// one of the types.
 fn repeat_subject(der: &CertificateDer<'_>) -> Option<DistinguishedName> {
     let (_, parsed) = parse_x509_certificate(der).ok()?;
     let mut name = DistinguishedName::new();

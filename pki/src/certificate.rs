@@ -18,51 +18,48 @@ use x509_parser::parse_x509_certificate;
 use x509_parser::public_key::PublicKey;
 use x509_parser::x509::SubjectPublicKeyInfo;
 
-/// Extended key usages, by what they allow.
+/// An extended key usage (EKU).
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ExtendedUsage {
-    /// To be a TLS server.
+    /// TLS server authentication.
     ServerAuth,
-    /// To be a TLS client.
+    /// TLS client authentication.
     ClientAuth,
-    /// Anything.
+    /// `anyExtendedKeyUsage`.
     Any,
-    /// Something that is not used here, by its object identifier or the library's name for it.
+    /// A usage that this crate does not use, identified by its name or OID.
     Other(String),
 }
 
-/// What a certificate says of itself.
+/// The fields of a parsed X.509 certificate. They have not been verified.
 #[derive(Clone, Serialize)]
 pub struct Certificate {
-    /// 1 to 3. Strict verifiers, rustls among them, refuse all but 3.
+    /// The X.509 version, 1 to 3. Strict verifiers such as rustls accept only 3.
     pub version: u32,
-    /// Who it is about.
     pub subject: Name,
-    /// Who issued it, as it says.
     pub issuer: Name,
-    /// The hosts that it is good for.
+    /// The DNS and IP SANs.
     pub hosts: BTreeSet<Host>,
-    /// How many alternative names it has that are no hosts, or damaged.
+    /// The number of SANs that are malformed or are neither DNS names nor IP addresses.
     pub other_names: usize,
     /// The key usages by their names in RFC 5280, section 4.2.1.3.
     pub key_usages: Vec<&'static str>,
-    /// What for; empty where it does not say, which means: anything.
+    /// The extended key usages. Empty if the extension is absent, which allows any usage.
     pub extended_usages: BTreeSet<ExtendedUsage>,
-    /// Whether it says that it may issue certificates.
+    /// Whether the basic constraints have `CA:TRUE`.
     pub is_authority: bool,
-    /// When it is valid.
     #[serde(flatten)]
     pub validity: Validity,
     /// The serial number in hex.
     pub serial: String,
-    /// SHA-256 over all of it, in hex.
+    /// The SHA-256 of the DER encoding, in hex.
     pub fingerprint_sha256: String,
-    /// Type and size of its key, for people.
+    /// The public key's type and size for display, such as `RSA 2048`.
     pub key: String,
-    /// Its own key identifier, in hex.
+    /// The subject key identifier, in hex.
     pub subject_key_id: Option<String>,
-    /// Its issuer's, in hex.
+    /// The authority key identifier, in hex.
     pub authority_key_id: Option<String>,
     #[serde(skip)]
     der: CertificateDer<'static>,
@@ -74,13 +71,13 @@ pub struct Certificate {
     public_key_info: Vec<u8>,
 }
 
-/// The bytes are no certificate.
+/// The input is not a valid DER-encoded X.509 certificate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("invalid X.509 certificate")]
 pub struct CertificateError;
 
 impl Certificate {
-    /// Reads one from its DER. Nothing may follow it, and no extension may stand in it twice.
+    /// Parses a DER-encoded certificate. Rejects trailing bytes and duplicate extensions.
     pub fn parse(der: CertificateDer<'static>) -> Result<Self, CertificateError> {
         let parsed = match parse_x509_certificate(&der) {
             Ok(([], parsed)) if parsed.extensions_map().is_ok() => parsed,
@@ -120,25 +117,25 @@ impl Certificate {
         Ok(Self { der, ..certificate })
     }
 
-    /// All of it.
+    /// Returns the certificate's DER encoding.
     #[must_use]
     pub fn der(&self) -> &CertificateDer<'static> {
         &self.der
     }
 
-    /// The DER of its `SubjectPublicKeyInfo`.
+    /// Returns the DER encoding of the `SubjectPublicKeyInfo`.
     #[must_use]
     pub fn public_key_info(&self) -> &[u8] {
         &self.public_key_info
     }
 
-    /// Whether it names `authority` as its issuer, byte by byte as verifiers compare.
+    /// Returns whether this certificate's issuer equals the given CA's subject, compared byte for byte as verifiers do.
     #[must_use]
     pub fn names_as_issuer(&self, authority: &Self) -> bool {
         self.issuer_der == authority.subject_der
     }
 
-    /// Whether it names itself as its issuer.
+    /// Returns whether the issuer equals the subject.
     #[must_use]
     pub fn is_self_issued(&self) -> bool {
         self.names_as_issuer(self)
@@ -153,7 +150,7 @@ impl Certificate {
     }
 }
 
-/// What tells certificates apart, without pages of bytes.
+/// Prints the identifying fields and omits the raw DER.
 impl fmt::Debug for Certificate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { subject, issuer, hosts, extended_usages, validity, serial, .. } = self;
@@ -168,8 +165,8 @@ impl fmt::Debug for Certificate {
     }
 }
 
-/// Every moment that a certificate can tell; the last day of 9999, "for ever" in RFC 5280, is cut to
-/// what the type holds.
+/// Converts a certificate time in Unix seconds, clamping it to the range of `Timestamp`. RFC 5280's value for no
+/// expiry, the end of 9999, is beyond that range.
 fn timestamp(second: i64) -> Timestamp {
     let range = Timestamp::MIN.as_second()..=Timestamp::MAX.as_second();
     Timestamp::from_second(second.clamp(*range.start(), *range.end())).unwrap_or(Timestamp::MAX)
@@ -247,7 +244,7 @@ fn describe_key(info: &SubjectPublicKeyInfo<'_>) -> String {
     }
 }
 
-/// DER puts a zero before a number whose first bit is set.
+/// Strips the zero byte that DER prepends to a positive integer whose high bit is set.
 fn without_leading_zero(number: &[u8]) -> &[u8] {
     match number {
         [0, rest @ ..] if !rest.is_empty() => rest,

@@ -12,12 +12,12 @@ use std::sync::{Arc, LazyLock};
 
 static PROVIDER: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| Arc::new(aws_lc_rs::default_provider()));
 
-/// The one cryptographic provider, never taken from the process-wide default.
+/// Returns the aws-lc crypto provider. The process-wide default is never used.
 pub(crate) fn provider() -> Arc<CryptoProvider> {
     Arc::clone(&PROVIDER)
 }
 
-/// Trust in these authorities. An unusable one is an error.
+/// Builds a root store from CA certificates. Fails if any of them is unusable.
 pub(crate) fn trust<'a>(
     authorities: impl IntoIterator<Item = &'a CertificateDer<'static>>,
 ) -> Result<Arc<RootCertStore>, rustls::Error> {
@@ -28,7 +28,7 @@ pub(crate) fn trust<'a>(
     Ok(Arc::new(roots))
 }
 
-/// Whether `leaf` is accepted for all that `usage` names, at that moment. Host names are not asked.
+/// Verifies `leaf` at time `at` for every purpose in `usage`. Does not check host names.
 pub(crate) fn verify(
     leaf: &CertificateDer<'_>,
     intermediates: &[CertificateDer<'_>],

@@ -4,23 +4,23 @@ use jiff::{SignedDuration, Timestamp};
 use rustls_pki_types::UnixTime;
 use std::time::Duration;
 
-/// The moment as rustls takes it; before 1970 is 1970.
+/// Converts a timestamp to rustls's time type, clamping times before 1970 to the Unix epoch.
 pub(crate) fn unix_time(moment: Timestamp) -> UnixTime {
     UnixTime::since_unix_epoch(Duration::from_secs(u64::try_from(moment.as_second()).unwrap_or(0)))
 }
 
-/// From when to when a certificate is valid, in whole seconds.
+/// A certificate's validity period, in whole seconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 pub struct Validity {
-    /// The first second.
+    /// The first valid second.
     pub not_before: Timestamp,
-    /// The last second.
+    /// The last valid second.
     pub not_after: Timestamp,
 }
 
 impl Validity {
-    /// `life` from `now` on, and `backdated` before it, for clocks that run behind. `None`: outside of the
-    /// years that a certificate can tell, 1970 to 9999.
+    /// Returns the period that starts `backdated` before `now`, to tolerate slow clocks, and ends `life` after `now`.
+    /// Returns `None` if it falls outside the supported years, 1970 to 9999.
     #[must_use]
     pub fn from(now: Timestamp, backdated: SignedDuration, life: SignedDuration) -> Option<Self> {
         let second = |moment: Timestamp| Timestamp::from_second(moment.as_second()).ok();
@@ -31,7 +31,7 @@ impl Validity {
         (validity.not_before >= Timestamp::UNIX_EPOCH && validity.not_before <= validity.not_after).then_some(validity)
     }
 
-    /// Sets both ends in what rcgen will write.
+    /// Sets `not_before` and `not_after` in rcgen's parameters.
     pub(crate) fn write_to(self, params: &mut rcgen::CertificateParams) {
         let epoch = rcgen::date_time_ymd(1970, 1, 1);
         let since = |moment: Timestamp| Duration::from_secs(u64::try_from(moment.as_second()).unwrap_or(0));
@@ -39,13 +39,12 @@ impl Validity {
         params.not_after = epoch + since(self.not_after);
     }
 
-    /// Whether `now` lies in it.
+    /// Returns whether `now` is within the period, including both ends.
     #[must_use]
     pub fn holds_at(self, now: Timestamp) -> bool {
         (self.not_before.as_second()..=self.not_after.as_second()).contains(&now.as_second())
     }
 
-    /// From the first second to the last.
     #[must_use]
     pub fn life(self) -> SignedDuration {
         self.not_after.duration_since(self.not_before)
@@ -69,7 +68,7 @@ mod tests {
     }
 
     proptest! {
-        /// A clock that is wrong by millennia must not end the process.
+        /// A clock that is wrong by millennia must not cause a panic.
         #[test]
         fn any_clock_gives_a_validity_or_none(second in Timestamp::MIN.as_second()..=Timestamp::MAX.as_second()) {
             let now = Timestamp::from_second(second).unwrap();

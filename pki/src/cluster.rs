@@ -17,31 +17,31 @@ use camino::Utf8Path;
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-/// The administrator's group, which the API server lets do everything, whatever RBAC says.
+/// The administrator's group. The API server grants it full access regardless of RBAC.
 pub const MASTERS: &str = "system:masters";
-/// The one common name that may vouch for others at extension API servers (`--requestheader-allowed-names`).
+/// The only common name that extension API servers accept as an authenticating proxy (`--requestheader-allowed-names`).
 pub const AGGREGATOR: &str = "kube-apiserver-proxy";
-/// The user as which the API server speaks with kubelets.
+/// The user that the API server authenticates as to kubelets.
 pub const KUBELET_CLIENT: &str = "kube-apiserver-kubelet-client";
-/// The private key that signs tokens of service accounts, and its public part, both under the cluster's folder.
+/// The paths of the service account signing key and its public key, relative to the cluster directory.
 pub const SERVICE_ACCOUNT: [&str; 2] = ["pki/service_account.key", "pki/service_account.pem"];
 
-/// An authority of a cluster. Each is trusted for its own purpose alone.
+/// One of a cluster's three CAs. Each is trusted only for its own purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Trust {
-    /// By etcd and its clients.
+    /// Trusted by etcd and its clients.
     Etcd,
-    /// By the API server, and by all who speak with it.
+    /// Trusted by the API server and its clients.
     Kubernetes,
-    /// By extension API servers, of whoever passes requests on to them.
+    /// The front-proxy CA, which extension API servers trust to authenticate the aggregator.
     Aggregation,
 }
 
 impl Trust {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::Etcd, Self::Kubernetes, Self::Aggregation];
 
-    /// Its files under the cluster's folder, `/etc/kubernetes`, without `.crt` and `.key`.
+    /// Returns the path of the CA's files without `.crt` or `.key`, relative to the cluster directory
+    /// (`/etc/kubernetes`).
     #[must_use]
     pub fn stem(self) -> &'static str {
         match self {
@@ -51,14 +51,14 @@ impl Trust {
         }
     }
 
-    /// Its files, with the cluster's folder at `folder`.
+    /// Returns the paths of the CA's files under the given cluster directory.
     #[must_use]
     pub fn files(self, folder: &Utf8Path) -> AuthorityFiles {
         let file = |ending| folder.join(format!("{}.{ending}", self.stem()));
         AuthorityFiles { certificate: file("crt"), key: file("key") }
     }
 
-    /// The subject of a cluster's authority. `environment` is the account and region that the cluster is in.
+    /// Returns the CA's subject. `environment` identifies the cluster's AWS account and region.
     #[must_use]
     pub fn name(self, cluster: &str, environment: &str) -> Name {
         let (prefix, suffix) = match self {
@@ -88,29 +88,26 @@ fn subject(common_name: &str, organization: &str, environment: &str) -> Name {
         .with(Attribute::OrganizationalUnit, environment)
 }
 
-/// The administrator's certificate, for a kubeconfig: renewed with a new key when less than a quarter of its year is left.
+/// Returns the specification of the admin client certificate for a kubeconfig. It lasts a year and is renewed, with a
+/// new key, in the last quarter of that.
 #[must_use]
 pub fn administrator(environment: &str, key_type: KeyType) -> Leaf {
     let name = subject("kubernetes-admin", MASTERS, environment);
     Leaf { key_type, renew_in_last: 4, keeps_key: false, ..Leaf::new("admin", name, Usage::Client) }
 }
 
-/// A program of a controller, which reads its own private keys and nobody else's.
+/// A component that runs on a controller. Each can read only its own private keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Program {
-    /// e2d, and etcd with it.
+    /// e2d and its etcd.
     E2d,
-    /// kube-apiserver.
     ApiServer,
-    /// kube-controller-manager.
     ControllerManager,
-    /// kube-scheduler.
     Scheduler,
     /// aws-iam-authenticator.
     Authenticator,
-    /// The kubelet.
     Kubelet,
-    /// Whatever reads metrics of this controller.
+    /// The agent that scrapes this controller's metrics.
     Monitoring,
     /// The node controller, which approves kubelet CSRs and deletes the Nodes of terminated instances.
     Lifecycle,
@@ -118,38 +115,37 @@ pub enum Program {
     Dns,
 }
 
-/// A leaf with the authority that issues it and the program that it is for. Its stem is under the cluster's folder.
+/// A certificate that a controller needs, with its issuing CA and the component that uses it. `leaf.stem` is relative
+/// to the cluster directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wanted {
-    /// Who issues it.
     pub issuer: Trust,
-    /// Who uses it.
+    /// The component that uses the certificate.
     pub program: Program,
-    /// What it says.
     pub leaf: Leaf,
 }
 
-/// A controller, as far as its certificates tell of it.
+/// The properties of a controller that determine its certificates.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Controller {
-    /// The name of its Node.
+    /// The name of its Kubernetes Node.
     pub node: String,
-    /// The zone that it is in.
+    /// Its availability zone.
     pub zone: String,
-    /// Its own addresses and names, besides loopback.
+    /// Its own IP addresses and DNS names, excluding loopback.
     pub hosts: BTreeSet<Host>,
-    /// The names under which clients reach the API.
+    /// The names that clients use to reach the API server.
     pub endpoints: BTreeSet<Host>,
-    /// The address of the Service `kubernetes`: the first of the Services' range.
+    /// The cluster IP of the `kubernetes` Service, which is the first address of the service CIDR.
     pub service_address: IpAddr,
-    /// The cluster's own DNS domain, besides `cluster.local`.
+    /// The cluster's DNS domain, used in addition to `cluster.local`.
     pub cluster_domain: String,
-    /// The kind of key that new leaves get.
+    /// The key type for new leaf certificates.
     pub key_type: KeyType,
 }
 
 impl Program {
-    /// The user that it runs as, and that owns its keys.
+    /// Returns the Unix user that runs the component and owns its keys.
     #[must_use]
     pub fn user(self) -> &'static str {
         match self {
@@ -166,7 +162,7 @@ impl Program {
 }
 
 impl Controller {
-    /// Every leaf that this controller needs.
+    /// Returns all leaf certificates that this controller needs.
     #[must_use]
     pub fn leaves(&self) -> Vec<Wanted> {
         use Program::{ApiServer, Authenticator, ControllerManager, E2d, Kubelet, Lifecycle, Monitoring, Scheduler};
@@ -190,7 +186,7 @@ impl Controller {
         let etcd = |name: &str| Name::new(name).with(Attribute::Organization, "etcd");
         let api_name = Name::new("kubernetes").with(Attribute::Organization, &format!("thunder:{zone}"));
         vec![
-            // etcd's gateway dials its own client port with the certificate that it serves with.
+            // etcd's gRPC gateway uses the server certificate as a client certificate to dial etcd's own client port.
             server(Etcd, E2d, "etcd/pki/server", etcd("etcd server"), Usage::ServerAndClient, &hosts),
             server(Etcd, E2d, "etcd/pki/peer", etcd("etcd peer"), Usage::ServerAndClient, &hosts),
             client(Etcd, ApiServer, "pki/etcd-apiserver", "kube-apiserver", "masters"),
@@ -204,7 +200,7 @@ impl Controller {
                 &format!("aws-iam-authenticator-{zone}"),
                 "aws-iam-authenticator",
             ),
-            // These two also serve their health and metrics, on loopback.
+            // These two also serve health and metrics endpoints on loopback.
             both(ControllerManager, "pki/controller-manager", "system:kube-controller-manager"),
             both(Scheduler, "pki/scheduler", "system:kube-scheduler"),
             client(
@@ -226,7 +222,7 @@ impl Controller {
         ]
     }
 
-    /// How Pods call the API server.
+    /// Returns the names and the cluster IP that Pods use to reach the API server.
     fn service_names(&self) -> impl Iterator<Item = Host> {
         let service = "kubernetes.default.svc";
         let names = ["kubernetes", "kubernetes.default", service].map(str::to_owned);

@@ -17,10 +17,9 @@ pub(crate) const SECRET: u32 = 0o600;
 /// The mode of a file with a certificate.
 pub(crate) const PUBLIC: u32 = 0o644;
 
-/// Why a file was not read.
+/// An error reading a key or certificate file.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// The file does not exist.
     #[error("{0} does not exist")]
     Missing(Utf8PathBuf),
     /// The path is a directory, device or pipe.
@@ -32,15 +31,12 @@ pub enum ReadError {
     /// Any other I/O error.
     #[error("cannot read {path}")]
     Io {
-        /// The file.
         path: Utf8PathBuf,
-        /// The underlying error.
         source: io::Error,
     },
 }
 
 impl ReadError {
-    /// The file.
     #[must_use]
     pub fn path(&self) -> &Utf8Path {
         match self {
@@ -52,7 +48,7 @@ impl ReadError {
 /// A file's content, which may be secret, and its mode.
 pub(crate) struct Content {
     pub(crate) bytes: Zeroizing<Vec<u8>>,
-    /// The permission bits alone.
+    /// The permission bits, without the file type.
     pub(crate) mode: u32,
 }
 

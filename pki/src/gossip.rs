@@ -31,106 +31,99 @@ use secrecy::SecretString;
 use std::fmt;
 use zeroize::Zeroizing;
 
-/// The length of the secret.
 pub const SECRET_BYTES: usize = 32;
-/// The fewest bytes in a key file, after decoding.
+/// The minimum size of a key file's content after decoding.
 pub const LEAST_BYTES: usize = 32;
-/// The most bytes in a key file, before decoding.
+/// The maximum size of a key file before decoding.
 pub const MOST_BYTES: usize = 4096;
-/// The fewest different bytes in a key file, after decoding. 32 random bytes have fewer less than once
-/// in 10^12 draws.
+/// The minimum number of distinct byte values in a decoded key. The probability that 32 random bytes have fewer is
+/// below 10^-12.
 pub const LEAST_VARIETY: usize = 16;
 
-/// The fewest characters of a passphrase.
 pub const LEAST_CHARACTERS: usize = 16;
 
-/// Part of the format: another label is another secret, and cuts the cluster in two.
+/// The HKDF label for a secret derived from a CA key. Changing it changes the secret, which partitions gossip between
+/// old and new nodes.
 const AUTHORITY_LABEL: &[u8] = b"e2d gossip secret of an authority key, version 1";
-/// As above, so that a key file never gives the secret of an authority.
+/// The HKDF label for a secret derived from a key file. It must not change either, and differs from the CA label so
+/// that the two sources never yield the same secret.
 const FILE_LABEL: &[u8] = b"e2d gossip secret of a key file, version 1";
 
-/// 32 secret bytes. Neither shown nor compared by the usual means.
+/// A 32-byte secret. `Debug` does not print it, and it does not implement `PartialEq`.
 #[derive(Clone)]
 pub struct GossipSecret(Zeroizing<[u8; SECRET_BYTES]>);
 
-/// Where a secret comes from.
+/// The file that a gossip secret is derived from.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SecretSource {
-    /// The file of the authority's private key.
+    /// The CA's private key file.
     AuthorityKey(Utf8PathBuf),
     /// A file of random bytes.
     KeyFile(Utf8PathBuf),
 }
 
-/// Why there is no secret.
+/// An error loading a gossip secret, key file or passphrase.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretError {
-    /// The file cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// It must count as known to everybody.
+    /// The file is world-accessible and must be assumed compromised.
     #[error("{path} is world-accessible (mode {mode:04o}); replace the secret or run `chmod 0600` on it")]
     Exposed {
-        /// The file.
         path: Utf8PathBuf,
-        /// Its mode.
         mode: u32,
     },
-    /// The authority's key.
+    /// The CA key is invalid.
     #[error("invalid private key {path}")]
     Key {
-        /// The file.
         path: Utf8PathBuf,
-        /// What is wrong with it.
         source: KeyError,
     },
-    /// The key file.
+    /// The key file's content is invalid.
     #[error("invalid key file {path}")]
     Material {
-        /// The file.
         path: Utf8PathBuf,
-        /// What is wrong with it.
         source: MaterialError,
     },
-    /// What lies there is no passphrase.
+    /// The file does not contain a valid passphrase.
     #[error("invalid passphrase file {0}: expected one line of at least {LEAST_CHARACTERS} characters")]
     NoPassphrase(Utf8PathBuf),
-    /// Two sources for a rotation give one secret.
+    /// The current and previous sources of a key rotation yield the same secret.
     #[error("{0} and {1} yield the same secret; key rotation needs two different keys")]
     Same(Utf8PathBuf, Utf8PathBuf),
 }
 
-/// Why the content of a key file is not taken. It tells nothing of the content.
+/// The reason that a key file's content is rejected. It never includes the content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum MaterialError {
-    /// More than [`MOST_BYTES`].
+    /// Larger than [`MOST_BYTES`].
     #[error("key file is larger than {MOST_BYTES} bytes")]
     TooLarge,
     /// Text that is neither hex nor base64.
     #[error("key is neither hex nor base64; generate one with `openssl rand -base64 32`")]
     NotEncoded,
-    /// Fewer than [`LEAST_BYTES`].
+    /// Shorter than [`LEAST_BYTES`] after decoding.
     #[error("key has only {0} bytes, expected at least {LEAST_BYTES}; generate one with `openssl rand -base64 32`")]
     TooShort(usize),
-    /// Fewer different bytes than [`LEAST_VARIETY`].
+    /// Fewer than [`LEAST_VARIETY`] distinct byte values.
     #[error("key is not random (only {0} distinct byte values); generate one with `openssl rand -base64 32`")]
     NotRandom(usize),
-    /// A private key or a certificate, which belongs elsewhere.
+    /// The file is PEM, such as a private key or certificate.
     #[error("expected random bytes, found PEM; pass a CA private key with --ca-key instead")]
     Pem,
 }
 
-/// One secret to seal with, and perhaps a second one that still opens, while keys are rotated.
+/// The current gossip secret and, during a key rotation, a second one that is still accepted.
 #[derive(Clone, Debug)]
 pub struct GossipSecrets {
-    /// Seals and opens.
+    /// Used to encrypt and decrypt.
     pub current: GossipSecret,
-    /// Opens only.
+    /// Used only to decrypt.
     pub former: Option<GossipSecret>,
 }
 
 impl GossipSecrets {
-    /// Loads one source or two.
+    /// Loads the current secret and the optional decrypt-only one. Fails if they are equal.
     pub fn load(current: &SecretSource, former: Option<&SecretSource>) -> Result<Self, SecretError> {
         let secrets =
             Self { current: GossipSecret::load(current)?, former: former.map(GossipSecret::load).transpose()? };
@@ -144,7 +137,6 @@ impl GossipSecrets {
 }
 
 impl SecretSource {
-    /// The file.
     #[must_use]
     pub fn path(&self) -> &Utf8Path {
         match self {
@@ -154,7 +146,7 @@ impl SecretSource {
 }
 
 impl GossipSecret {
-    /// Loads from a file. One that everybody on the machine can reach is refused.
+    /// Derives the secret from a file. Rejects a world-accessible file.
     pub fn load(source: &SecretSource) -> Result<Self, SecretError> {
         let path = source.path();
         let content = unexposed(path)?;
@@ -168,13 +160,13 @@ impl GossipSecret {
         }
     }
 
-    /// The secret of an authority's private key, from its PEM.
+    /// Derives the secret from a CA private key in PEM.
     pub fn of_authority_key(pem: &[u8]) -> Result<Self, KeyError> {
         let numbers = PrivateKey::from_pem(pem)?.secret()?;
         Self::derive(&numbers, AUTHORITY_LABEL).ok_or(KeyError::Library)
     }
 
-    /// The secret of a key file, from its content.
+    /// Derives the secret from the content of a key file.
     pub fn of_key_file(content: &[u8]) -> Result<Self, MaterialError> {
         Self::derive(&material(content)?, FILE_LABEL).ok_or(MaterialError::NotEncoded)
     }
@@ -187,7 +179,6 @@ impl GossipSecret {
         Some(Self(secret))
     }
 
-    /// The bytes.
     #[must_use]
     pub fn expose(&self) -> &[u8; SECRET_BYTES] {
         &self.0
@@ -202,32 +193,22 @@ impl KeyType for Length {
     }
 }
 
-/// Loads the random bytes of a key file of this form, for another purpose than gossip: whoever uses them derives keys under labels
-/// of its own.
-///
-/// # Errors
-///
-/// As [`GossipSecret::load`].
+/// Loads and validates the random bytes of a key file, for uses other than gossip. The caller must derive keys from
+/// them with its own labels. Rejects a world-accessible file.
 pub fn load_material(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
     material(&unexposed(path)?).map_err(|source| SecretError::Material { path: path.into(), source })
 }
 
-/// Loads an authority's private key as its file holds it, in DER: what the program before made its keys from.
-///
-/// # Errors
-///
-/// As [`GossipSecret::load`].
+/// Loads a CA private key as the DER stored in its file, which is what Go e2d derived its keys from. Rejects a
+/// world-accessible file.
 pub fn load_authority_der(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
     let der = pem::private_key(&unexposed(path)?);
     let der = der.map_err(|error| SecretError::Key { path: path.into(), source: error.into() })?;
     Ok(Zeroizing::new(der.secret_der().to_vec()))
 }
 
-/// Loads a passphrase: one line of text.
-///
-/// # Errors
-///
-/// The file cannot be read, everybody on this machine can read it, or what it holds is no passphrase.
+/// Loads a passphrase, which must be one line of at least `LEAST_CHARACTERS` characters. Rejects a world-accessible
+/// file.
 pub fn load_passphrase(path: &Utf8Path) -> Result<SecretString, SecretError> {
     let content = unexposed(path)?;
     let words = std::str::from_utf8(&content).map(str::trim).unwrap_or_default();
@@ -235,7 +216,7 @@ pub fn load_passphrase(path: &Utf8Path) -> Result<SecretString, SecretError> {
     if is_line { Ok(words.into()) } else { Err(SecretError::NoPassphrase(path.into())) }
 }
 
-/// The content of a file that not everybody on the machine can reach.
+/// Reads a file, and rejects it if it is world-accessible.
 fn unexposed(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
     let content = durable::read(path)?;
     if Exposure::of(content.mode) == Exposure::World {
@@ -244,7 +225,7 @@ fn unexposed(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretError> {
     Ok(content.bytes)
 }
 
-/// The bytes that a key file holds, if they may be random.
+/// Decodes a key file's content, and rejects it if it is too short or does not look random.
 fn material(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, MaterialError> {
     let material = decode(content)?;
     if material.len() < LEAST_BYTES {
@@ -269,7 +250,7 @@ fn decode(content: &[u8]) -> Result<Zeroizing<Vec<u8>>, MaterialError> {
     }
     let text: Zeroizing<Vec<u8>> = {
         let mut text = Zeroizing::new(Vec::with_capacity(content.len()));
-        // Blanks within a text are no line ends, and stay to be refused.
+        // Remove only line breaks. Other inner whitespace stays, so that decoding rejects it.
         text.extend(content.trim_ascii().iter().filter(|byte| !matches!(byte, b'\n' | b'\r')));
         text
     };
@@ -304,8 +285,8 @@ mod tests {
         GossipSecret::of_key_file(content.as_ref()).unwrap_err()
     }
 
-    /// The format, here and below: a change cuts every cluster in two. Both values were computed by
-    /// another implementation of HKDF.
+    /// This test and the next pin the key derivation, because changing it would partition gossip in every cluster. Both
+    /// expected values were computed with an independent HKDF implementation.
     #[test]
     fn the_secret_of_a_key_file_is_fixed() {
         let content: Vec<u8> = (128..160).collect();
@@ -315,7 +296,7 @@ mod tests {
 
     #[test]
     fn the_secret_of_an_authority_is_fixed() {
-        // RFC 6979, appendix A.2.5: a P-256 key that nobody will use.
+        // The published P-256 test key of RFC 6979, appendix A.2.5.
         let key = "-----BEGIN PRIVATE KEY-----\n\
             MEECAQAwEwYHKoZIzj0CAQYIKoZIzj0DAQcEJzAlAgEBBCDJr6nYRbp1FmtcIVdn\n\
             sdaTTlDD2zbomxJ7imIrEg9nIQ==\n-----END PRIVATE KEY-----\n";
@@ -337,7 +318,7 @@ mod tests {
     }
 
     proptest! {
-        /// S22; and a secret is never all zeros.
+        /// S22. Also checks that a secret is never all zeros.
         #[test]
         fn any_content_is_a_secret_or_an_error(content: Vec<u8>) {
             if let Ok(secret) = GossipSecret::of_key_file(&content) {
@@ -345,7 +326,6 @@ mod tests {
             }
         }
 
-        /// One bit more or less is another secret.
         #[test]
         fn every_bit_counts(mut content in proptest::collection::vec(128_u8..=255, 64..100), bit in 0_usize..512) {
             prop_assume!(variety(&content) > LEAST_VARIETY + 1);

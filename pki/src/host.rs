@@ -9,43 +9,42 @@ use std::fmt;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 use std::str::FromStr;
 
-/// The longest DNS name, in characters (RFC 1035, section 2.3.4, without the root's dot).
+/// The maximum length of a DNS name in characters, without the trailing dot (RFC 1035, section 2.3.4).
 const LONGEST_DNS_NAME: usize = 253;
-/// The longest label of it.
 const LONGEST_LABEL: usize = 63;
 
-/// A host.
+/// A DNS name or IP address for a SAN.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Host {
-    /// A DNS name in lower case without the last dot; its first label may be `*`.
+    /// A lowercase DNS name without the trailing dot. Its first label may be `*`.
     Dns(String),
-    /// An address; IPv4 that is mapped into IPv6 is IPv4.
+    /// An IP address. IPv4-mapped IPv6 addresses are normalized to IPv4.
     Ip(IpAddr),
 }
 
-/// Why a text is no host.
+/// An error parsing a host.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HostError {
     /// Neither a DNS name nor an address.
     #[error("{0:?} is neither a DNS name nor an IP address")]
     Invalid(String),
-    /// A certificate names hosts, not ports.
+    /// The input has a port, which a SAN cannot contain.
     #[error("{0:?} includes a port; specify only the host")]
     Port(String),
-    /// `0.0.0.0` and `::` are where one listens, not what one is called.
+    /// `0.0.0.0` or `::`, which are listen addresses and do not identify a host.
     #[error("{0} is a wildcard address; specify the host's own address")]
     Unspecified(IpAddr),
 }
 
 impl Host {
-    /// `localhost` and both loopback addresses: in every serving certificate.
+    /// Returns `localhost`, `127.0.0.1` and `::1`, which every server certificate includes.
     #[must_use]
     pub fn loopback() -> [Self; 3] {
         [Self::Dns("localhost".into()), Self::Ip(Ipv4Addr::LOCALHOST.into()), Self::Ip(Ipv6Addr::LOCALHOST.into())]
     }
 
-    /// Reads a list as `--hosts` takes it: separated by commas, blanks and empty parts ignored. An
-    /// IPv6 address may stand in brackets.
+    /// Parses a comma-separated list, as given to `--hosts`. Ignores surrounding whitespace and empty entries. IPv6
+    /// addresses may be in brackets.
     pub fn list(text: &str) -> Result<BTreeSet<Self>, HostError> {
         text.split(',').map(str::trim).filter(|part| !part.is_empty()).map(str::parse).collect()
     }
@@ -69,8 +68,9 @@ impl FromStr for Host {
     }
 }
 
-/// Letters, digits, `-` and, since real machines are called so, `_`. The last label is not a number,
-/// or a mistyped address would pass for a name (WHATWG URL, "ends in a number").
+/// Returns whether `name` is a valid DNS name. Labels may contain letters, digits, `-` and also `_`, which real host
+/// names use. The last label must not be numeric, or a mistyped IP address would pass as a name (WHATWG URL, "ends in a
+/// number").
 fn is_dns_name(name: &str) -> bool {
     let labels = name.strip_prefix("*.").unwrap_or(name);
     let is_label = |label: &str| {
@@ -104,7 +104,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    /// The old program's de-duplication did not work.
+    /// Go e2d failed to deduplicate hosts.
     #[test]
     fn a_list_has_each_host_once() {
         let hosts =

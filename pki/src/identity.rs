@@ -24,18 +24,17 @@ use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-/// Where an identity lies.
+/// The paths of a TLS identity's files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdentityFiles {
-    /// The certificate, with its intermediates if there are any.
+    /// The certificate, followed by any intermediates.
     pub certificate: Utf8PathBuf,
-    /// Its private key.
     pub key: Utf8PathBuf,
-    /// The authorities that are trusted: one file, or two while one authority follows another.
+    /// The trusted CA files: one, or two during a CA rotation.
     pub authorities: Vec<Utf8PathBuf>,
 }
 
-/// A key with its certificate, and whom it trusts.
+/// A private key, its certificate, and verifiers for the trusted CAs.
 pub struct Identity {
     certificate: Certificate,
     warnings: Vec<Warning>,
@@ -44,122 +43,97 @@ pub struct Identity {
     pub(crate) for_clients: Arc<dyn ClientCertVerifier>,
 }
 
-/// Something that works, and should be looked at.
+/// A problem that does not prevent loading the identity, but that an operator should check.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Warning {
-    /// A group may reach the private key.
+    /// The private key is group-accessible.
     GroupCanReachKey {
-        /// The key's file.
         path: Utf8PathBuf,
-        /// Its mode.
         mode: u32,
     },
-    /// One of several authorities is not valid now, and is not trusted.
+    /// One of several CAs is expired or not yet valid, and is ignored.
     AuthorityNotValid {
-        /// Its file.
         path: Utf8PathBuf,
-        /// When it is valid.
         validity: Validity,
     },
-    /// The new certificate still waits beside its key; the next issue puts it in its place.
+    /// A renewal was interrupted, and the new certificate is still in its `.next` file. The next issuance run renames
+    /// it into place.
     Interrupted {
-        /// The certificate's file.
         path: Utf8PathBuf,
     },
 }
 
-/// Why there is no identity. Nothing was changed; one that was in use stays in use.
+/// An error loading an identity. No file is changed, and any previously loaded identity stays in use.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    /// A file cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// A file is not the PEM that is wanted.
+    /// A file does not contain the expected PEM block.
     #[error("cannot load {path}")]
     Pem {
-        /// The file.
         path: Utf8PathBuf,
-        /// What is wrong with it.
         source: PemError,
     },
-    /// A file holds a damaged certificate.
+    /// A file contains a malformed certificate.
     #[error("cannot load {path}")]
     Certificate {
-        /// The file.
         path: Utf8PathBuf,
-        /// What is wrong with it.
         source: CertificateError,
     },
-    /// Strict verifiers refuse it, ours among them.
+    /// The certificate is not X.509 version 3, so strict verifiers such as rustls reject it.
     #[error("{path} is X.509 version {version}, but version 3 is required; reissue the certificate")]
     Version {
-        /// The file.
         path: Utf8PathBuf,
         /// 1 or 2.
         version: u32,
     },
-    /// Not valid any more.
     #[error("{path} expired at {}; current time is {now}", validity.not_after)]
     Expired {
-        /// The file.
         path: Utf8PathBuf,
-        /// When it was valid.
         validity: Validity,
-        /// The clock.
         now: Timestamp,
     },
-    /// Not valid yet: the clock of this machine, or of the one that issued it, is wrong.
+    /// The certificate is not valid yet, so the clock of this machine or of the issuer is wrong.
     #[error("{path} is not valid before {}; current time is {now}", validity.not_before)]
     NotYetValid {
-        /// The file.
         path: Utf8PathBuf,
-        /// When it will be valid.
         validity: Validity,
-        /// The clock.
         now: Timestamp,
     },
-    /// A key of a type that TLS does not use, or a damaged one.
+    /// The private key is malformed, or of a type that TLS does not support.
     #[error("{0} contains an invalid or unsupported private key")]
     Key(Utf8PathBuf),
-    /// Two files of two pairs.
+    /// The private key does not match the certificate.
     #[error("private key {key} does not match certificate {certificate}")]
     Mismatch {
-        /// The certificate's file.
         certificate: Utf8PathBuf,
-        /// The key's file.
         key: Utf8PathBuf,
     },
-    /// It must count as known to everybody.
+    /// The private key is world-accessible and must be assumed compromised.
     #[error("private key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
     Exposed {
-        /// The key's file.
         path: Utf8PathBuf,
-        /// Its mode.
         mode: u32,
     },
-    /// A certificate that may not issue others is no authority.
+    /// A trusted CA file contains a certificate that is not a CA.
     #[error("{path} is not a CA certificate (subject {subject})")]
     NotAnAuthority {
-        /// The file.
         path: Utf8PathBuf,
-        /// Whom it is about.
         subject: String,
     },
-    /// No file of authorities was given.
+    /// No CA file was given.
     #[error("no trusted CA is configured")]
     NoAuthority,
-    /// rustls refused what passed all checks.
+    /// rustls rejected an identity that passed all other checks.
     #[error("cannot configure TLS with {path}")]
     Tls {
-        /// The certificate's file.
         path: Utf8PathBuf,
-        /// What it said.
         source: rustls::Error,
     },
 }
 
 impl IdentityError {
-    /// The file that it is about; of a pair that does not belong together, the key's.
+    /// Returns the file that the error refers to. For a mismatched pair, that is the key.
     #[must_use]
     pub fn path(&self) -> Option<&Utf8Path> {
         match self {
@@ -180,7 +154,7 @@ impl IdentityError {
 }
 
 impl Identity {
-    /// Loads an identity. Of a pair whose replacement was interrupted, the complete one is taken.
+    /// Loads and validates an identity. If a renewal was interrupted, uses the certificate that matches the key.
     pub fn load(files: &IdentityFiles, now: Timestamp) -> Result<Self, IdentityError> {
         let paths = Paths { certificate: files.certificate.clone(), key: files.key.clone() };
         let pair = pair::read(&paths, pair::belongs)?;
@@ -217,9 +191,9 @@ impl Identity {
         })
     }
 
-    /// What others with the same authorities will say of the own certificate: whether it serves for all that `usage` names,
-    /// as a server's under the address `host`. The name is asked last: an error that it is not valid for the name says that all
-    /// else is well.
+    /// Verifies this identity's certificate as a peer with the same CAs would: for every purpose in `usage` and, as a
+    /// server, for the address `host`. The name is checked last, so a name mismatch implies that all other checks
+    /// passed.
     pub fn is_accepted(&self, usage: Usage, host: IpAddr, now: Timestamp) -> Result<(), rustls::Error> {
         let Some((leaf, intermediates)) = self.certified.cert.split_first() else { return Ok(()) };
         if usage.connects() {
@@ -231,13 +205,11 @@ impl Identity {
         Ok(())
     }
 
-    /// The own certificate.
     #[must_use]
     pub fn certificate(&self) -> &Certificate {
         &self.certificate
     }
 
-    /// What should be looked at.
     #[must_use]
     pub fn warnings(&self) -> &[Warning] {
         &self.warnings
@@ -272,8 +244,8 @@ fn check_dates(path: &Utf8Path, validity: Validity, now: Timestamp) -> Result<()
     }
 }
 
-/// webpki does not ask how old a trust anchor is (etcd and openssl do), so it is asked here: one that is
-/// not valid is left out, and if none remains, that is an error.
+/// Loads the trusted CAs. Unlike etcd and openssl, webpki does not check a trust anchor's validity period, so this
+/// function does. It skips CAs that are expired or not yet valid, and fails if none remains.
 fn authorities(
     files: &[Utf8PathBuf],
     now: Timestamp,

@@ -21,110 +21,98 @@ use camino::{Utf8Path, Utf8PathBuf};
 use jiff::Timestamp;
 use serde::Serialize;
 
-/// What was found, in the order of the paths.
+/// The inspection results, in the order of the given paths.
 #[derive(Clone, Debug, Serialize)]
 pub struct Inspection {
-    /// One entry for each file.
     pub files: Vec<FileReport>,
 }
 
-/// One file.
+/// The inspection result for one file.
 #[derive(Clone, Debug, Serialize)]
 pub struct FileReport {
-    /// Its path.
     pub path: Utf8PathBuf,
-    /// Its permission bits; `None` if it could not be opened.
+    /// The permission bits, or `None` if the file could not be opened.
     pub mode: Option<u32>,
-    /// What it holds.
     pub content: Content,
-    /// Set for a file with a private key that others than its owner can reach.
+    /// Set if the file contains a private key and is group- or world-accessible.
     pub exposure: Option<Exposure>,
 }
 
-/// What a file holds.
+/// The content of an inspected file.
 #[derive(Clone, Debug, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "kind")]
 pub enum Content {
-    /// Certificates, a leaf's own first.
+    /// One or more certificates. In a chain, the leaf is first.
     Certificates {
-        /// Each of them.
         certificates: Vec<CertificateReport>,
     },
-    /// A private key.
     PrivateKey {
-        /// The certificates' files that it belongs to.
+        /// The certificate files that match the key.
         certificates: Vec<Utf8PathBuf>,
     },
-    /// A private key that cannot be used.
+    /// A private key that is encrypted, malformed or of an unsupported type.
     UnusableKey {
-        /// Why.
         why: String,
     },
-    /// It could not be read, or is something else.
+    /// The file is unreadable, or contains neither a certificate nor a key.
     Unknown {
-        /// Why.
         why: String,
     },
 }
 
-/// One certificate of a file.
+/// The inspection result for one certificate in a file.
 #[derive(Clone, Debug, Serialize)]
 pub struct CertificateReport {
-    /// What it says.
     #[serde(flatten)]
     pub certificate: Certificate,
-    /// Its private key.
     pub private_key: PrivateKeyFile,
-    /// What a verifier would say.
     pub verdict: Verdict,
 }
 
-/// The private key of a certificate.
+/// The result of searching the inspected files for a certificate's private key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "state", content = "path")]
 pub enum PrivateKeyFile {
-    /// It is among the files.
+    /// This file contains the matching key.
     Found(Utf8PathBuf),
-    /// The key with the certificate's file name is another's.
+    /// The `.key` file with the certificate's base name contains a different key.
     Another(Utf8PathBuf),
-    /// It is not among the files.
+    /// No inspected file contains the key.
     Absent,
 }
 
-/// What a verifier would say of a certificate at the time of the inspection.
+/// The result of verifying a certificate at the time of the inspection.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "state", content = "by")]
 pub enum Verdict {
-    /// It is an authority that names itself as its issuer, and valid.
+    /// A self-issued CA certificate within its validity period.
     Authority,
-    /// It is accepted for every use that it names, on the word of the authority in this file.
+    /// The certificate verifies against the CA in this file for all of its usages.
     Trusted(Utf8PathBuf),
-    /// It is valid and its authority is not among the files.
+    /// The certificate is within its validity period, but its CA is not among the inspected files.
     AuthorityAbsent,
-    /// No more valid.
     Expired,
-    /// Not valid yet.
     NotYetValid,
-    /// Its authority is among the files and is not valid now.
+    /// The certificate's CA, in this file, is expired or not yet valid.
     AuthorityNotValid(Utf8PathBuf),
-    /// Verifiers refuse it, and this is why.
+    /// Verification failed for this reason.
     Refused(String),
 }
 
-/// A file that was read and understood as far as it goes.
+/// The certificates and key that could be parsed from one file.
 struct Read {
     path: Utf8PathBuf,
     mode: Option<u32>,
     certificates: Vec<Certificate>,
-    /// The public part of a private key in it.
+    /// The `SubjectPublicKeyInfo` of the file's private key.
     key: Option<Vec<u8>>,
     holds_key: bool,
-    /// Why there is nothing in it.
+    /// Why the file could not be read or parsed.
     why: Option<String>,
 }
 
-/// Inspects files, and folders with all their certificates and keys (`.crt`, `.cer`, `.cert`, `.pem`,
-/// `.key`; four levels deep, a thousand files).
+/// Inspects files and directories. A directory is searched for `.crt`, `.cer`, `.cert`, `.pem` and `.key` files, up to
+/// four levels deep and 1000 files in total.
 #[must_use]
 pub fn inspect(paths: &[Utf8PathBuf], now: Timestamp) -> Inspection {
     let mut read = Vec::new();
@@ -257,7 +245,8 @@ fn explain(certificate: &Certificate, error: &rustls::Error) -> String {
 }
 
 impl Certificate {
-    /// The use that it names for itself. One that names none may be used for both.
+    /// Returns the TLS usage that the certificate's extended key usages allow. A certificate without any allows both
+    /// server and client use.
     pub(crate) fn usage(&self) -> Option<Usage> {
         use crate::certificate::ExtendedUsage::{Any, ClientAuth, ServerAuth};
         let has = |usage| self.extended_usages.contains(&usage);

@@ -28,38 +28,34 @@ use std::collections::BTreeSet;
 use std::io;
 use zeroize::Zeroizing;
 
-/// Why a run ended early. What it had done before stays done.
+/// An error that aborted an issuance run. Actions that were already applied remain in effect.
 #[derive(Debug, thiserror::Error)]
 pub enum IssueError {
-    /// The folder could not be made or locked. Nothing was written.
+    /// A directory could not be created or locked. No certificate was written.
     #[error("cannot create or lock directory {path}")]
     Folder {
-        /// The folder.
         path: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
     /// One action failed.
     #[error("failed to {action}")]
     Apply {
-        /// What was to be done.
         action: Box<Action>,
-        /// Why it was not.
         source: ApplyError,
     },
 }
 
-/// What a run did.
+/// The result of an issuance run.
 #[derive(Debug)]
 pub struct Outcome {
-    /// The actions, in the order in which they were done.
+    /// The applied actions, in order.
     pub done: Vec<Action>,
-    /// What is left to wait for afterwards: its `actions` are empty.
+    /// The plan for the resulting state, which gives the next renewal time. Its `actions` are normally empty.
     pub plan: Plan,
 }
 
-/// Brings `folder` to hold the wanted leaves: makes it if it is missing, and issues what the
-/// plan says. Doing it again at once does nothing.
+/// Issues the certificates that the directory lacks or that need replacing, and creates the directory if it is missing.
+/// An immediate second run does nothing.
 pub fn run(
     folder: &Utf8Path,
     wanted: &[Leaf],
@@ -68,14 +64,15 @@ pub fn run(
     now: Timestamp,
 ) -> Result<Outcome, IssueError> {
     let failed = |source| IssueError::Folder { path: folder.into(), source };
-    // Whoever renews a single leaf knows no folder but the one that it lies in. In their order, so that nobody waits for whoever waits.
+    // Lock each certificate's own directory, because that is the only one that a renewal locks. Locking in sorted order
+    // prevents deadlock.
     let paths: Vec<Utf8PathBuf> = wanted.iter().map(|leaf| folder.join(&leaf.stem)).collect();
     let folders: BTreeSet<&Utf8Path> = paths.iter().map(|path| durable::parent_dir(path)).collect();
     let lock = |folder: &&Utf8Path| std::fs::create_dir_all(folder).and_then(|()| durable::lock(folder));
     let _locks: Vec<_> = folders.iter().map(lock).collect::<Result<_, _>>().map_err(failed)?;
     let mut done = Vec::new();
-    // An interrupted pair is first finished and then judged, so nothing takes a third look; a plan
-    // that still wants something after that is returned as it is.
+    // An interrupted renewal is completed in the first pass and evaluated in the second, so the third finds nothing to
+    // do. If actions still remain, the plan is returned with them.
     for _ in 0..3 {
         let seen = observe(folder, wanted, authority.certificate());
         let next = plan(wanted, &seen, authority.certificate(), now);
@@ -92,7 +89,8 @@ pub fn run(
     Ok(Outcome { done, plan: plan(wanted, &seen, authority.certificate(), now) })
 }
 
-/// Whether what [`Authority::lend`] gave for a leaf, and others may have reached since, is still as it should be, and not due.
+/// Returns whether a PEM pair from [`Authority::lend`] still matches `leaf` and is not due for renewal. `exposure` is
+/// that of the file in which the key has been stored.
 #[must_use]
 pub fn is_good(
     leaf: &Leaf,
@@ -130,13 +128,13 @@ mod tests {
         folder: Utf8PathBuf,
         authority: Authority,
         wanted: Vec<Leaf>,
-        /// When the leaf was due and its replacement began.
+        /// The time at which the certificate was due and its replacement started.
         then: Timestamp,
         new_serial: String,
     }
 
-    /// A folder whose leaf was being replaced, for the first time or once more, by the real steps, of
-    /// which only the first few were done.
+    /// Simulates a crash by applying only the first `steps_done` of the real steps that write a pair. `has_former`
+    /// selects a renewal instead of a first issuance.
     fn crash_after(steps_done: usize, has_former: bool) -> Crashed {
         let guard = tempfile::tempdir().unwrap();
         let folder = Utf8PathBuf::try_from(guard.path().to_path_buf()).unwrap();
@@ -163,7 +161,7 @@ mod tests {
         for step in &pair::steps(&paths, key.as_bytes(), 0o600, text.as_bytes())[..steps_done] {
             step.carry_out(None).unwrap();
         }
-        // What a write leaves that was cut off.
+        // Temporary files left by an interrupted write.
         for name in [".server.crt.next.tmp", ".server.key.next.tmp"] {
             std::fs::write(folder.join(name), "-----BEGIN torn").unwrap();
         }
@@ -177,8 +175,8 @@ mod tests {
         Identity::load(&files, crashed.then)
     }
 
-    /// Wherever a crash falls: one whole pair can be loaded, and the next run ends with one whole pair
-    /// under the right names, and does nothing more.
+    /// After a crash at any step, a matching pair can be loaded. The next run leaves a matching pair under the final
+    /// names, and the run after that does nothing.
     #[test]
     fn a_crash_at_any_moment_leaves_one_whole_pair() {
         for steps_done in 0..=4 {
@@ -191,7 +189,7 @@ mod tests {
             let outcome = run(&crashed.folder, &crashed.wanted, &crashed.authority, None, crashed.then).unwrap();
             match (steps_done, outcome.done.as_slice()) {
                 (0..=2, [Action::Issue { because: Reason::Due(_), .. }]) | (4, []) => {}
-                // The authority need not sign again.
+                // The CA does not need to sign again.
                 (3, [Action::Finish { stem }]) => assert_eq!(stem, "server"),
                 (_, done) => panic!("after {steps_done} steps it did {done:?}"),
             }
@@ -212,7 +210,7 @@ mod tests {
         }
     }
 
-    /// A renewal knows the folder of its leaf, and a boot one further up.
+    /// A renewal runs in the certificate's own directory, whereas boot runs in its parent.
     #[test]
     fn who_comes_from_above_waits_for_whoever_issues_in_a_folder() {
         let Crashed { _guard, folder, authority, wanted, then, .. } = crash_after(0, false);
@@ -245,7 +243,7 @@ mod tests {
         assert!(!is_good(&lent, &own, Exposure::Owner, 275));
         assert!(!is_good(&lent, &own, Exposure::World, 0));
         assert!(!is_good(&(lent.0.clone(), another.1), &own, Exposure::Owner, 0));
-        // Also where that one cannot issue another yet.
+        // A certificate from another CA is out of date even while the current CA is not yet valid.
         for after in [0, 2] {
             assert!(!is_good(&lent, &other, Exposure::Owner, after));
         }

@@ -15,26 +15,26 @@ use std::fmt;
 use x509_parser::asn1_rs::{FromDer, Integer, OctetString, Sequence};
 use zeroize::Zeroizing;
 
-/// The types of key that are made here.
+/// The key types that this crate generates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum KeyType {
-    /// RSA of 2048 bits: what the old program made, and the only type of authority key that it reads.
+    /// 2048-bit RSA, which Go e2d generated. It is the only type of CA key that Go e2d can read.
     #[default]
     Rsa2048,
-    /// ECDSA on P-256: smaller, and far cheaper to sign with.
+    /// ECDSA P-256, which is smaller and much faster to sign with.
     EcdsaP256,
 }
 
-/// Why there is no private key.
+/// An error parsing, generating or encoding a private key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// The text does not hold one.
+    /// The input does not contain exactly one unencrypted PEM private key.
     #[error(transparent)]
     Pem(#[from] PemError),
-    /// Neither RSA of 2048 to 8192 bits nor ECDSA on P-256, or its numbers do not fit together.
+    /// The key is neither RSA of 2048 to 8192 bits nor ECDSA P-256, or its parameters are inconsistent.
     #[error("unsupported private key: expected RSA (2048 to 8192 bits) or ECDSA P-256 ({0})")]
     Rejected(&'static str),
-    /// The cryptographic library failed: it has no randomness or no memory.
+    /// aws-lc failed, because it has no source of randomness or no memory.
     #[error("the cryptographic library failed to generate or encode a key")]
     Library,
 }
@@ -48,7 +48,6 @@ enum Kind {
 }
 
 impl PrivateKey {
-    /// Makes a new one.
     pub fn generate(key_type: KeyType) -> Result<Self, KeyError> {
         let kind = match key_type {
             KeyType::Rsa2048 => RsaPair::generate(aws_lc_rs::rsa::KeySize::Rsa2048).map(Kind::Rsa),
@@ -57,8 +56,8 @@ impl PrivateKey {
         kind.map(Self).map_err(|_| KeyError::Library)
     }
 
-    /// Reads the one private key of a text: PKCS#1 (`RSA PRIVATE KEY`), SEC1 (`EC PRIVATE KEY`) or
-    /// PKCS#8 (`PRIVATE KEY`).
+    /// Parses the single private key in PEM input: PKCS#1 (`RSA PRIVATE KEY`), SEC1 (`EC PRIVATE KEY`) or PKCS#8
+    /// (`PRIVATE KEY`).
     pub fn from_pem(text: &[u8]) -> Result<Self, KeyError> {
         let der = pem::private_key(text)?;
         Self::from_der(&der)
@@ -78,8 +77,8 @@ impl PrivateKey {
         kind.map(Self).map_err(|error| KeyError::Rejected(error.description_()))
     }
 
-    /// Writes it: RSA as PKCS#1, because the old program reads nothing else; ECDSA as PKCS#8, which
-    /// everything reads.
+    /// Encodes the key as PEM. RSA uses PKCS#1, the only format that Go e2d reads. ECDSA uses the widely supported
+    /// PKCS#8.
     pub fn to_pem(&self) -> Result<Zeroizing<String>, KeyError> {
         match &self.0 {
             Kind::Rsa(_) => Ok(pem::encode("RSA PRIVATE KEY", &self.secret()?)),
@@ -90,7 +89,7 @@ impl PrivateKey {
         }
     }
 
-    /// Its type and size, for people.
+    /// Returns the key's type and size for display, such as `RSA 2048`.
     #[must_use]
     pub fn describe(&self) -> String {
         match &self.0 {
@@ -99,8 +98,8 @@ impl PrivateKey {
         }
     }
 
-    /// The secret numbers in their one canonical form, whatever file format they came in: the DER of
-    /// `RSAPrivateKey` (RFC 8017, appendix A.1.2), or the P-256 scalar as 32 bytes, big-endian.
+    /// Returns the key material in a canonical form that does not depend on the file format: the DER of `RSAPrivateKey`
+    /// (RFC 8017, appendix A.1.2), or the P-256 scalar as 32 big-endian bytes.
     pub(crate) fn secret(&self) -> Result<Zeroizing<Vec<u8>>, KeyError> {
         match &self.0 {
             Kind::Rsa(pair) => {
@@ -118,20 +117,21 @@ impl PrivateKey {
         matches!(self.0, Kind::Rsa(_))
     }
 
-    /// Its public part as text (`PUBLIC KEY`, RFC 7468, section 13).
+    /// Returns the public key as PEM (`PUBLIC KEY`, RFC 7468, section 13).
     #[must_use]
     pub fn public_pem(&self) -> String {
         pem::encode("PUBLIC KEY", &self.public_key_info()).to_string()
     }
 
-    /// The DER of its `SubjectPublicKeyInfo`: equal for a key and the certificate that belongs to it.
+    /// Returns the DER of the `SubjectPublicKeyInfo`, which is the same for a key and its certificate.
     #[must_use]
     pub fn public_key_info(&self) -> Vec<u8> {
         self.subject_public_key_info()
     }
 }
 
-/// `PrivateKeyInfo` (RFC 5208): version, algorithm, and the key as an octet string.
+/// Extracts the key from a PKCS#8 `PrivateKeyInfo` (RFC 5208), a sequence of the version, the algorithm and the key as
+/// an octet string.
 fn unwrap_pkcs8(der: &[u8]) -> Option<Zeroizing<Vec<u8>>> {
     let (_, outer) = Sequence::from_der(der).ok()?;
     let content: &[u8] = outer.content.as_ref();
@@ -171,7 +171,7 @@ impl SigningKey for PrivateKey {
     }
 }
 
-/// Tells the type, never a number.
+/// Prints the key type, never key material.
 impl fmt::Debug for PrivateKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "PrivateKey({})", self.describe())

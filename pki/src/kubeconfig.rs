@@ -9,61 +9,56 @@ use serde_json::Value;
 use std::fmt::Write;
 use zeroize::Zeroizing;
 
-/// What a client shows.
+/// How the client authenticates.
 #[derive(Clone, Copy)]
 pub enum Credential<'a> {
-    /// A certificate and its key in files, which clients read again when they change.
+    /// A certificate and key in files, which clients reload when they change.
     Files {
-        /// The certificate's file.
         certificate: &'a Utf8Path,
-        /// The key's file.
         key: &'a Utf8Path,
     },
-    /// A certificate and its key, both PEM, in the kubeconfig itself.
+    /// A PEM certificate and key embedded in the kubeconfig.
     Inline {
-        /// The certificate.
         certificate: &'a str,
-        /// The key.
         key: &'a str,
     },
-    /// A token of AWS's identity service, by `aws-iam-authenticator`, which must be in the client's `PATH`.
+    /// An IAM token from `aws-iam-authenticator`, which must be in the client's `PATH`.
     AwsIam {
-        /// The role to take on first; else the client's own identity counts.
+        /// The IAM role to assume. Without one, the client's own identity is used.
         role: Option<&'a str>,
-        /// The profile of AWS's configuration; else its variables and defaults count.
+        /// The AWS profile. Without one, the environment and the AWS defaults apply.
         profile: Option<&'a str>,
     },
 }
 
-/// Whom a client trusts.
+/// The CA bundle that the client uses to verify the API server.
 #[derive(Clone, Copy, Debug)]
 pub enum Authority<'a> {
-    /// The certificates in a file.
+    /// The path of a PEM file.
     File(&'a Utf8Path),
-    /// These certificates, PEM.
+    /// PEM certificates embedded in the kubeconfig.
     Inline(&'a str),
 }
 
-/// One cluster, one user, and the context of both, which is the current one.
+/// A kubeconfig with one cluster, one user, and one context, which is the current context.
 pub struct Kubeconfig<'a> {
     /// The name of the cluster and of the context.
     pub cluster: &'a str,
-    /// Where the API is: `https://HOST:PORT`.
+    /// The API server's URL, `https://HOST:PORT`.
     pub server: &'a str,
-    /// Whom to trust there.
+    /// The CA bundle that verifies the API server.
     pub authority: Authority<'a>,
-    /// The name of the entry of the user, which only this file knows.
+    /// The name of the user entry. It has no meaning outside this file.
     pub user: &'a str,
-    /// What to show.
     pub credential: Credential<'a>,
 }
 
 impl Kubeconfig<'_> {
-    /// The file's text. It may hold a private key.
+    /// Renders the kubeconfig. The result may contain a private key.
     #[must_use]
     pub fn to_yaml(&self) -> Zeroizing<String> {
         let Self { cluster, server, authority, user, credential } = self;
-        // Large enough never to grow, since growing would leave a copy behind.
+        // Large enough never to reallocate, which would leave a copy of the key in freed memory.
         let mut text = Zeroizing::new(String::with_capacity(64 * 1024));
         let mut line = |depth: usize, key: &str, value: &str| {
             let space = if value.is_empty() { "" } else { " " };
@@ -115,7 +110,7 @@ impl Kubeconfig<'_> {
     }
 }
 
-/// What [`Credential::Inline`] has put into a kubeconfig under the name of a user: the certificate and the key, both PEM.
+/// Returns the PEM certificate and key that [`Credential::Inline`] embedded in a kubeconfig for `user`.
 #[must_use]
 pub fn inline(kubeconfig: &Value, user: &str) -> Option<(String, Zeroizing<String>)> {
     let entry = kubeconfig["users"].as_array()?.iter().find(|entry| entry["name"] == user)?;

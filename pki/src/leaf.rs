@@ -10,24 +10,22 @@ use crate::role::Role;
 use jiff::SignedDuration;
 use std::collections::BTreeSet;
 
-/// The life of a leaf: a year of 365 days, from the moment of its issue.
+/// The default lifetime of a leaf certificate: 365 days from issuance.
 pub const LEAF_LIFE: SignedDuration = SignedDuration::from_hours(365 * 24);
-/// How far before its issue a certificate begins to be valid, for clocks that run behind.
+/// How far a certificate's `not_before` is backdated, to tolerate slow clocks.
 pub const BACKDATED: SignedDuration = SignedDuration::from_hours(1);
 
-/// What a leaf is for.
+/// The TLS roles that a leaf certificate may be used for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Usage {
-    /// To answer connections.
     Server,
-    /// To make connections.
     Client,
-    /// Both, under one name: etcd's peers, and etcd's server (see [`etcd`]).
+    /// Both roles with one subject, as in etcd's peer and server certificates (see [`etcd`]).
     ServerAndClient,
 }
 
 impl Usage {
-    /// The extended key usages.
+    /// Returns the corresponding extended key usages.
     #[must_use]
     pub fn extended(self) -> BTreeSet<ExtendedUsage> {
         match self {
@@ -46,30 +44,29 @@ impl Usage {
     }
 }
 
-/// One certificate with its key, as it should be.
+/// The specification of one leaf certificate and its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Leaf {
-    /// The names of its files without `.crt` and `.key`.
+    /// The name of its files without `.crt` or `.key`.
     pub stem: String,
-    /// Who it is about.
     pub subject: Name,
-    /// What it is for.
     pub usage: Usage,
-    /// The hosts that it is good for. None for a leaf that only connects.
+    /// The SANs. Empty for a client-only certificate.
     pub hosts: BTreeSet<Host>,
-    /// The type of key that a new one gets. A key of another type is not by itself a reason for a new one.
+    /// The type for a newly generated key. An existing key of another type does not trigger reissuance.
     pub key_type: KeyType,
-    /// How long it is valid.
+    /// The certificate's lifetime.
     pub life: SignedDuration,
-    /// It is issued anew in the last n-th of its life; 3 for leaves that daemons take up live.
+    /// The certificate is renewed when 1/n of its lifetime remains. This is 3 for certificates that daemons reload
+    /// without a restart.
     pub renew_in_last: u32,
-    /// Another certificate is issued for the key that is there, if nobody else could read that. etcd reads the two files one after the other at
-    /// each handshake, so that a new key now and then fails one.
+    /// Whether renewal reuses the existing key, unless it was exposed. etcd reads the certificate and key files
+    /// separately at each handshake, so replacing the key occasionally fails a handshake.
     pub keeps_key: bool,
 }
 
 impl Leaf {
-    /// A leaf of a year that is renewed in its last third, without hosts.
+    /// Returns a specification without SANs that lasts one year and is renewed in the last third of that.
     #[must_use]
     pub fn new(stem: &str, subject: Name, usage: Usage) -> Self {
         Self {
@@ -84,18 +81,19 @@ impl Leaf {
         }
     }
 
-    /// Serves as these hosts, and on the loopback (`localhost`, `127.0.0.1`, `::1`).
+    /// Sets the SANs to `hosts` and the loopback names (`localhost`, `127.0.0.1`, `::1`).
     #[must_use]
     pub fn serving(mut self, hosts: &BTreeSet<Host>) -> Self {
         self.hosts = hosts.iter().cloned().chain(Host::loopback()).collect();
         self
     }
 
-    /// A leaf that says what `found` says. `None`: it says something that cannot be repeated here.
+    /// Returns a specification that reproduces an existing certificate, or `None` if it has SANs or usages that a
+    /// `Leaf` cannot express.
     #[must_use]
     pub fn like(stem: &str, found: &Certificate) -> Option<Self> {
         let usage = match found.usage()? {
-            // Of old, client certificates said nothing at all.
+            // Legacy client certificates have neither extended key usages nor SANs.
             _ if found.extended_usages.is_empty() && found.hosts.is_empty() => Usage::Client,
             usage => usage,
         };
@@ -105,13 +103,14 @@ impl Leaf {
         (found.other_names == 0 && has_no_other_usage).then(|| leaf.with_key(key_type))
     }
 
-    /// A new key for it is of this type.
+    /// Sets the type for a newly generated key.
     #[must_use]
     pub fn with_key(self, key_type: KeyType) -> Self {
         Self { key_type, ..self }
     }
 
-    /// In what `found` does not say what this leaf should say; key, dates and version aside.
+    /// Returns the first difference between `found` and this specification, ignoring the key, validity period and
+    /// version.
     pub(crate) fn differs_from(&self, found: &Certificate) -> Option<Difference> {
         if found.subject != self.subject {
             Some(Difference::Subject)
@@ -125,26 +124,24 @@ impl Leaf {
     }
 }
 
-/// In what a found certificate is not the wanted one.
+/// How an existing certificate differs from its specification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Difference {
     /// It is not X.509 version 3.
     Version,
-    /// It is about another.
+    /// The subject differs.
     Subject,
-    /// It is for something else.
+    /// The extended key usages differ, or it is a CA certificate.
     Usage,
-    /// It is good for other hosts.
+    /// The SANs differ.
     Hosts,
 }
 
-/// The leaves of an etcd member and of its supervisor, under the file names of the old program:
-/// `server`, `peer` and `client`.
+/// Returns the certificates of an etcd member and its e2d, under Go e2d's file names: `server`, `peer` and `client`.
 ///
-/// `server` may also connect: etcd's HTTP gateway dials etcd's own client port with the certificate
-/// that it serves with, and etcd's verification refuses it there without `clientAuth`. `client`
-/// bears a role on the admin interface; to etcd itself every certificate of its authority is full
-/// access.
+/// `server` also has `clientAuth`, because etcd's HTTP gateway dials etcd's own client port with the server
+/// certificate, and etcd rejects it otherwise. `client` carries an admin API role. etcd itself grants full access to
+/// every certificate from its CA.
 #[must_use]
 pub fn etcd(hosts: &BTreeSet<Host>, key_type: KeyType, client: Role) -> Vec<Leaf> {
     let name = |common_name| Name::new(common_name).with(Attribute::Organization, "etcd");

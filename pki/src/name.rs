@@ -11,26 +11,26 @@ use x509_parser::asn1_rs::Oid;
 use x509_parser::oid_registry;
 use x509_parser::x509::X509Name;
 
-/// The longest value of an attribute, in characters (`ub-common-name` and others of RFC 5280,
-/// appendix A.1; localities and states may have 128, which nobody needs).
+/// The maximum length of an attribute value in characters (`ub-common-name` and others in RFC 5280, appendix A.1). The
+/// RFC allows 128 for localities and states, but one limit is enough here.
 pub const LONGEST_VALUE: usize = 64;
 
-/// The kind of an attribute. Others than these few are shown by their number.
+/// The type of a distinguished name attribute.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Attribute {
-    /// `C`: two letters.
+    /// `C`: a two-letter country code.
     Country,
     /// `ST`.
     State,
     /// `L`.
     Locality,
-    /// `O`: the role on the admin interface, the groups of a Kubernetes user.
+    /// `O`: holds the admin API role, or a Kubernetes user's groups.
     Organization,
     /// `OU`.
     OrganizationalUnit,
-    /// `CN`: the user of Kubernetes.
+    /// `CN`: Kubernetes uses it as the user name.
     CommonName,
-    /// Another one, by its object identifier.
+    /// Any other attribute, identified by its OID.
     Other(String),
 }
 
@@ -48,40 +48,38 @@ impl fmt::Display for Attribute {
     }
 }
 
-/// A distinguished name: attributes in their order.
+/// A distinguished name: an ordered list of attributes.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Name(Vec<(Attribute, String)>);
 
-/// Why no certificate can bear a name. Nothing was written.
+/// A name that cannot be encoded in a certificate.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum NameError {
     /// Empty, longer than [`LONGEST_VALUE`], or with control characters.
     #[error("invalid {attribute}={value:?}: expected 1 to {LONGEST_VALUE} characters and no control characters")]
     Value {
-        /// Which attribute.
         attribute: String,
-        /// Its value.
         value: String,
     },
-    /// Not two capital letters.
+    /// The country is not two uppercase letters.
     #[error("invalid C={0:?}: expected a country code of two uppercase letters")]
     Country(String),
-    /// The library that writes certificates takes each attribute once.
+    /// The attribute occurs twice, which rcgen does not support.
     #[error("duplicate subject attribute {0}")]
     Twice(String),
-    /// The library that writes certificates does not know it.
+    /// The attribute is not one of the named types, so it cannot be encoded.
     #[error("unsupported subject attribute {0}")]
     Unknown(String),
 }
 
 impl Name {
-    /// A name of a `CN` alone.
+    /// Returns a name with only a `CN`.
     #[must_use]
     pub fn new(common_name: &str) -> Self {
         Self(vec![(Attribute::CommonName, common_name.into())])
     }
 
-    /// Puts an attribute before the `CN`, which comes last by custom.
+    /// Inserts an attribute before the `CN`, which is conventionally last.
     #[must_use]
     pub fn with(mut self, attribute: Attribute, value: &str) -> Self {
         let before_common_name = self.0.len().saturating_sub(1);
@@ -89,18 +87,18 @@ impl Name {
         self
     }
 
-    /// All values of one attribute.
+    /// Returns all values of an attribute.
     pub fn all(&self, attribute: &Attribute) -> impl Iterator<Item = &str> {
         self.0.iter().filter(move |(kind, _)| kind == attribute).map(|(_, value)| value.as_str())
     }
 
-    /// The `CN`, or nothing.
+    /// Returns the `CN`, or an empty string if there is none.
     #[must_use]
     pub fn common_name(&self) -> &str {
         self.all(&Attribute::CommonName).next().unwrap_or_default()
     }
 
-    /// The name of whoever comes after this one: `… Root CA 1` is followed by `… Root CA 2`.
+    /// Returns the name for the next CA in a rotation: `… Root CA 1` becomes `… Root CA 2`.
     #[must_use]
     pub(crate) fn successor(&self) -> Self {
         let next = |value: &str| match value.rsplit_once(' ').map(|(text, number)| (text, number.parse::<u32>())) {
@@ -114,7 +112,8 @@ impl Name {
         Self(attributes.collect())
     }
 
-    /// The form in which it is written: text as UTF-8, the country as RFC 5280 wants it.
+    /// Validates the name and converts it for rcgen. Values are UTF-8, except the country, which RFC 5280 requires to
+    /// be a `PrintableString`.
     pub(crate) fn to_rcgen(&self) -> Result<DistinguishedName, NameError> {
         let mut written = DistinguishedName::new();
         for (attribute, value) in &self.0 {
@@ -147,7 +146,7 @@ impl Name {
         Ok(written)
     }
 
-    /// What a certificate holds. Values that are not text are shown as their bytes in hex.
+    /// Converts a name parsed from a certificate. Values that are not text become `#` and their bytes in hex.
     pub(crate) fn of(name: &X509Name<'_>) -> Self {
         let attributes = name.iter_attributes().map(|attribute| {
             let value =
@@ -172,8 +171,8 @@ fn kind(oid: &Oid<'_>) -> Attribute {
     .unwrap_or_else(|| Attribute::Other(oid.to_id_string()))
 }
 
-/// As RFC 4514 writes it, but in the order of the certificate: `C=US, O=etcd, CN=etcd server`. What
-/// would end a value, or confuse a terminal, is escaped.
+/// Formats the name as in RFC 4514, but in certificate order: `C=US, O=etcd, CN=etcd server`. Escapes separators and
+/// characters that could affect a terminal.
 impl fmt::Display for Name {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (index, (attribute, value)) in self.0.iter().enumerate() {
@@ -182,7 +181,7 @@ impl fmt::Display for Name {
             for character in value.chars() {
                 match character {
                     ',' | '+' | '\\' | '"' | '=' | '<' | '>' | ';' => write!(f, "\\{character}")?,
-                    // Marks that turn the direction of writing are not control characters.
+                    // `is_control` does not cover the Unicode bidirectional formatting characters.
                     _ if character.is_control()
                         || matches!(character, '\u{200e}'..='\u{202e}' | '\u{2066}'..='\u{2069}') =>
                     {

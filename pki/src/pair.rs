@@ -13,9 +13,9 @@ use std::io;
 /// One step of replacing a pair. The steps are data so that a test can stop between any two.
 #[derive(Debug)]
 pub(crate) enum Step<'a> {
-    /// A complete file, durably.
+    /// Write a whole file durably.
     Write { path: Utf8PathBuf, bytes: &'a [u8], mode: u32 },
-    /// A file from one name to another, durably.
+    /// Rename a file durably.
     Rename { from: Utf8PathBuf, to: Utf8PathBuf },
 }
 
@@ -35,7 +35,7 @@ impl Step<'_> {
     }
 }
 
-/// How `key`, whose file gets `mode`, and `certificate` (both PEM) replace what is at these paths.
+/// Returns the steps that replace the pair at `paths` with `key` and `certificate`, both PEM. The key file gets `mode`.
 pub(crate) fn steps<'a>(paths: &Paths, key: &'a [u8], mode: u32, certificate: &'a [u8]) -> [Step<'a>; 4] {
     let (next_key, next_certificate) = (next(&paths.key), next(&paths.certificate));
     [
@@ -46,7 +46,7 @@ pub(crate) fn steps<'a>(paths: &Paths, key: &'a [u8], mode: u32, certificate: &'
     ]
 }
 
-/// The step that an interrupted replacement lacks.
+/// Returns the step that completes an interrupted replacement.
 pub(crate) fn finish(paths: &Paths) -> Step<'static> {
     Step::Rename { from: next(&paths.certificate), to: paths.certificate.clone() }
 }
@@ -55,7 +55,7 @@ fn next(path: &Utf8Path) -> Utf8PathBuf {
     Utf8PathBuf::from(format!("{path}.next"))
 }
 
-/// Where a pair lies.
+/// The paths of a certificate and its key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Paths {
     pub(crate) certificate: Utf8PathBuf,
@@ -68,19 +68,18 @@ impl Paths {
     }
 }
 
-/// What was read of a pair.
+/// The contents of a key file and its certificate file.
 pub(crate) struct Pair {
     pub(crate) key: Content,
     pub(crate) certificate: Content,
-    /// The certificate is the one that still waits under its `.next` name.
+    /// Whether the certificate was read from the `.next` file of an interrupted replacement.
     pub(crate) interrupted: bool,
 }
 
-/// Reads a pair of which `belongs(certificate, key)` holds, if there is one.
+/// Reads a key and its certificate, preferring a pair for which `belongs(certificate, key)` is true.
 ///
-/// Where the two files do not belong together, and no certificate is waiting that does, they are read
-/// once more, because they may have been replaced between the two reads; then they are returned as
-/// they are, for the caller to say so.
+/// If neither the certificate nor its `.next` file matches the key, reads the files once more, because they may have
+/// been replaced between the two reads. If they still do not match, returns them anyway for the caller to report.
 pub(crate) fn read(paths: &Paths, belongs: impl Fn(&[u8], &[u8]) -> bool) -> Result<Pair, ReadError> {
     let mut pair = read_once(paths, &belongs)?;
     if !belongs(&pair.certificate.bytes, &pair.key.bytes) {
@@ -101,8 +100,8 @@ fn read_once(paths: &Paths, belongs: impl Fn(&[u8], &[u8]) -> bool) -> Result<Pa
     }
 }
 
-/// Whether the first certificate of a PEM text has the public part of a PEM text's key. Any key that
-/// rustls can use will do.
+/// Returns whether the first certificate in PEM input matches a PEM private key. Accepts any key type that rustls
+/// supports.
 pub(crate) fn belongs(certificate: &[u8], key: &[u8]) -> bool {
     use crate::pem;
     let public = pem::private_key(key).ok().and_then(|key| public_key_info(&key));
@@ -114,7 +113,7 @@ pub(crate) fn belongs(certificate: &[u8], key: &[u8]) -> bool {
     }
 }
 
-/// The DER of the `SubjectPublicKeyInfo` of any private key that rustls can use.
+/// Returns the DER of the `SubjectPublicKeyInfo` for any private key that rustls supports.
 pub(crate) fn public_key_info(key: &rustls_pki_types::PrivateKeyDer<'_>) -> Option<Vec<u8>> {
     let signing = rustls::crypto::aws_lc_rs::sign::any_supported_type(key).ok()?;
     signing.public_key().map(|info| info.as_ref().to_vec())

@@ -8,33 +8,31 @@ use rustls_pki_types::pem::{PemObject, SectionKind};
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use zeroize::Zeroizing;
 
-/// Characters of base64 in a line.
+/// The number of base64 characters per line.
 const LINE_LENGTH: usize = 64;
 
-/// Why a text holds nothing that can be used.
+/// An error parsing PEM input.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum PemError {
-    /// No `-----BEGIN` in it.
+    /// The input has no `-----BEGIN` line.
     #[error("not PEM: no -----BEGIN line found")]
     NotPem,
-    /// A section without an end, or whose content is not base64.
+    /// A block has no `END` line, or its content is not base64.
     #[error("invalid PEM: a block has no END line or is not base64")]
     Damaged,
-    /// It holds other things.
     #[error("no CERTIFICATE block found")]
     NoCertificate,
-    /// It holds other things.
     #[error("no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)")]
     NoPrivateKey,
-    /// Which of them is meant cannot be known.
+    /// The input has more than one private key, so it is ambiguous.
     #[error("more than one private key found")]
     SeveralPrivateKeys,
-    /// The passphrase is not asked for.
+    /// The key is encrypted, and this crate does not prompt for passphrases.
     #[error("private key is encrypted; decrypt it with `openssl pkey -in FILE -out NEW-FILE`")]
     Encrypted,
 }
 
-/// Writes one section. What it holds may be secret.
+/// Encodes one PEM block. The result is zeroized on drop, because it may contain a key.
 pub(crate) fn encode(label: &str, der: &[u8]) -> Zeroizing<String> {
     let base64 = base64::encode(der);
     let markers = 2 * (label.len() + "-----BEGIN -----\n".len());
@@ -55,7 +53,7 @@ pub(crate) fn encode(label: &str, der: &[u8]) -> Zeroizing<String> {
     text
 }
 
-/// All certificates of a text, in its order: at least one.
+/// Returns all certificates in PEM input, in order. Fails if there are none.
 pub(crate) fn certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, PemError> {
     let mut found = Vec::new();
     for section in sections(text)? {
@@ -66,7 +64,7 @@ pub(crate) fn certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, 
     if found.is_empty() { Err(PemError::NoCertificate) } else { Ok(found) }
 }
 
-/// The one private key of a text.
+/// Returns the private key in PEM input. Fails unless there is exactly one.
 pub(crate) fn private_key(text: &[u8]) -> Result<Zeroizing<PrivateKeyDer<'static>>, PemError> {
     if is_encrypted(text) {
         return Err(PemError::Encrypted);
@@ -81,7 +79,7 @@ pub(crate) fn private_key(text: &[u8]) -> Result<Zeroizing<PrivateKeyDer<'static
     found.ok_or(PemError::NoPrivateKey)
 }
 
-/// Whether a private key is in it, readable or not.
+/// Returns whether the input has a private key marker, even if the key cannot be parsed.
 pub(crate) fn mentions_private_key(text: &[u8]) -> bool {
     contains(text, b"PRIVATE KEY-----")
 }
@@ -94,14 +92,15 @@ fn sections(text: &[u8]) -> Result<Vec<Section>, PemError> {
     }
     let mut found = Vec::new();
     for section in <(SectionKind, Vec<u8>)>::pem_slice_iter(text) {
-        // The library's errors quote lines of the file.
+        // Discard the library's error, because it quotes lines of the file.
         let (kind, der) = section.map_err(|_| PemError::Damaged)?;
         found.push((kind, Zeroizing::new(der)));
     }
     Ok(found)
 }
 
-/// PKCS#8 says it in the label (RFC 7468, section 11), the older formats in a header (RFC 1421).
+/// Detects an encrypted key. PKCS#8 marks it in the label (RFC 7468, section 11), and older formats in a header (RFC
+/// 1421).
 fn is_encrypted(text: &[u8]) -> bool {
     contains(text, b"-----BEGIN ENCRYPTED PRIVATE KEY-----") || contains(text, b"Proc-Type: 4,ENCRYPTED")
 }
@@ -125,7 +124,7 @@ mod tests {
         assert_eq!(lines[0], "-----BEGIN CERTIFICATE-----");
         assert_eq!((lines[1].len(), lines[2].len(), lines.len()), (64, 4, 4));
         assert_eq!(lines[3], "-----END CERTIFICATE-----");
-        // One allocation: growing would leave a copy of a key behind.
+        // The buffer is allocated once, because reallocating would leave a copy of a key in freed memory.
         assert!(text.capacity() < text.len() + 4, "{} {}", text.capacity(), text.len());
     }
 

@@ -6,20 +6,20 @@
 
 use serde::Serialize;
 
-/// The reach of a private key's file.
+/// Who can access a private key file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Exposure {
-    /// Its owner's alone.
+    /// Only the file's owner.
     Owner,
-    /// A group may read or write it.
+    /// The file's group can read or write it.
     Group,
-    /// Everybody may read or write it.
+    /// All users can read or write it.
     World,
 }
 
 impl Exposure {
-    /// By the permission bits of a file.
+    /// Classifies a file's permission bits.
     #[must_use]
     pub fn of(mode: u32) -> Self {
         if mode & 0o007 != 0 {

@@ -15,10 +15,11 @@ use crate::pem;
 use camino::{Utf8Path, Utf8PathBuf};
 use jiff::{SignedDuration, Timestamp};
 
-/// Whoever else renews a certificate has done so that long before its end, or before the last tenth of a short life.
+/// A certificate that cannot be renewed here is reported as due this long before expiry, or in the last tenth of its
+/// lifetime if that is shorter. Its own issuer should have renewed it by then.
 const LAST_CALL: SignedDuration = SignedDuration::from_hours(14 * 24);
 
-/// An authority with its key, and all certificates of its file: the former one too, while one follows another.
+/// A CA with its key, and all certificates in its bundle. During a rotation, these include the previous CA.
 #[derive(Debug)]
 pub struct Issuer {
     authority: Authority,
@@ -26,7 +27,6 @@ pub struct Issuer {
 }
 
 impl Issuer {
-    /// Loads one from its files.
     pub fn load(files: &AuthorityFiles) -> Result<Self, LoadError> {
         let authority = Authority::load(files)?;
         let text = durable::read(&files.certificate)?;
@@ -39,20 +39,20 @@ impl Issuer {
     }
 }
 
-/// What lies in some folders.
+/// The CAs and leaf certificates found in a set of directories.
 #[derive(Debug, Default)]
 pub struct Found {
-    /// The authorities whose keys are there.
+    /// The CAs whose private keys are present.
     pub issuers: Vec<Issuer>,
-    /// The certificates that have a key beside them and are no authority's.
+    /// The paths of non-CA certificates that have a key file next to them.
     pub leaves: Vec<Utf8PathBuf>,
-    /// Authorities that cannot be used.
+    /// The errors for CAs that could not be loaded.
     pub unusable: Vec<LoadError>,
-    /// What could not be looked at, and why.
+    /// The paths that could not be searched, each with the reason.
     pub unseen: Vec<(Utf8PathBuf, String)>,
 }
 
-/// Looks into folders as [`crate::inspect`] does. Changes nothing.
+/// Searches files and directories as [`crate::inspect`] does. Read-only.
 #[must_use]
 pub fn find(paths: &[Utf8PathBuf]) -> Found {
     let mut found = Found::default();
@@ -85,29 +85,28 @@ pub fn find(paths: &[Utf8PathBuf]) -> Found {
     found
 }
 
-/// What became of one leaf.
+/// The renewal result for one certificate.
 #[derive(Debug)]
 pub enum State {
-    /// It is good, or was issued anew: what was done, and what comes next.
+    /// The certificate is up to date or was renewed.
     Seen(Outcome),
-    /// It was left alone.
+    /// The certificate was skipped.
     Left {
-        /// Why.
         why: String,
         /// Whether it expires soon, has expired or is not yet valid, so that its issuer must reissue it.
         is_due: bool,
     },
-    /// It should have been issued anew and was not. The former pair is in place.
+    /// Renewal was due but failed. The previous pair is still in place.
     Failed(IssueError),
 }
 
-/// Issues those of `leaves` anew that are due: paths of certificates, each with its key beside it.
+/// Renews the certificates that are due. `leaves` has the paths of certificates, each with its key file next to it.
 #[must_use]
 pub fn run(leaves: &[Utf8PathBuf], issuers: &[Issuer], now: Timestamp) -> Vec<(Utf8PathBuf, State)> {
     leaves.iter().map(|leaf| (leaf.clone(), renew(leaf, issuers, now))).collect()
 }
 
-/// When the next of them becomes due.
+/// Returns the earliest time at which one of the certificates becomes due.
 #[must_use]
 pub fn wake_at(states: &[(Utf8PathBuf, State)]) -> Option<Timestamp> {
     let next = states.iter().filter_map(|(_, state)| match state {
@@ -132,7 +131,7 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> State {
         }
     };
     if certificate.version != 3 {
-        // Whose it is cannot be told, since no verifier takes it.
+        // Verifiers reject other versions, so the issuer cannot be determined.
         return left(format!("X.509 version {} cannot be renewed; issue a new certificate", certificate.version));
     }
     let Some(issuer) = issuers.iter().find(|issuer| issuer.issued(&certificate)) else {
@@ -151,7 +150,7 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> State {
     }
 }
 
-/// The certificate of a pair; of an interrupted replacement the new one.
+/// Reads the certificate of a pair. After an interrupted replacement, reads the new one.
 fn read_certificate(path: &Utf8Path) -> Result<Certificate, String> {
     let paths = Paths { certificate: path.into(), key: path.with_extension("key") };
     let pair = pair::read(&paths, pair::belongs).map_err(|error| error.to_string())?;

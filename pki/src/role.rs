@@ -11,20 +11,20 @@ use std::fmt;
 const READ: &str = "e2d:read";
 const OPERATE: &str = "e2d:operate";
 
-/// A role. Each includes those before it.
+/// An admin API role. Each role includes the permissions of those before it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Role {
-    /// Nothing: a certificate of the authority, but not for this interface.
+    /// No access: the certificate is from the trusted CA but carries no role.
     #[default]
     None,
-    /// To look.
+    /// Read-only access.
     Read,
-    /// To act.
+    /// Access to calls that change state.
     Operate,
 }
 
 impl Role {
-    /// The organization that gives this role.
+    /// Returns the subject organization that grants this role.
     #[must_use]
     pub fn organization(self) -> Option<&'static str> {
         match self {
@@ -34,8 +34,7 @@ impl Role {
         }
     }
 
-    /// The highest role that a name's organizations give. It is up to the caller that the name was
-    /// verified.
+    /// Returns the highest role that the name's organizations grant. The caller must have verified the certificate.
     #[must_use]
     pub fn of_name(name: &Name) -> Self {
         let roles = name.all(&Attribute::Organization).map(|organization| match organization {
@@ -46,8 +45,8 @@ impl Role {
         roles.max().unwrap_or_default()
     }
 
-    /// The role of a connection's other side, whose certificate its handshake has verified. While the
-    /// handshake goes on, and without a certificate: [`Role::None`].
+    /// Returns the role of a connection's verified peer, or [`Role::None`] if the handshake is incomplete or the peer
+    /// sent no certificate.
     #[must_use]
     pub fn of_peer(connection: &CommonState) -> Self {
         if connection.is_handshaking() {
@@ -56,7 +55,7 @@ impl Role {
         connection.peer_certificates().map_or(Self::None, Self::of_verified)
     }
 
-    /// The role of a chain that a verifier has accepted, its leaf first.
+    /// Returns the role of an already verified certificate chain, which starts with the leaf.
     #[must_use]
     pub fn of_verified(chain: &[CertificateDer<'_>]) -> Self {
         let Some(leaf) = chain.first() else { return Self::None };

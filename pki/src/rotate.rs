@@ -21,59 +21,53 @@ use jiff::Timestamp;
 use rustls_pki_types::CertificateDer;
 use std::io;
 
-/// A step of the way from one authority to the next.
+/// A step of a CA rotation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
-    /// Both are trusted.
+    /// Create the new CA and trust both.
     Trust,
-    /// The new one issues.
+    /// Start issuing from the new CA.
     Issue,
-    /// The former one is trusted no more.
+    /// Stop trusting the old CA.
     Drop,
 }
 
-/// Why a step was not done. Everything is as it was, but for a new authority that nobody trusts yet.
+/// An error in a rotation step. Nothing has changed, except that a new CA may be staged but not yet trusted.
 #[derive(Debug, thiserror::Error)]
 pub enum RotateError {
-    /// It comes too early, or there is none to follow.
+    /// The step is premature, or there is no CA to rotate.
     #[error("{0}")]
     OutOfOrder(&'static str),
-    /// One of the authorities.
+    /// The current or the staged CA cannot be loaded.
     #[error(transparent)]
     Load(#[from] LoadError),
-    /// The new one.
+    /// The new CA cannot be created or saved.
     #[error(transparent)]
     Save(#[from] SaveError),
-    /// The certificates that are trusted.
+    /// The CA bundle cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// They are no certificates.
+    /// The bundle is not PEM with at least one certificate.
     #[error("{path}: {source}")]
     Pem {
-        /// Their file.
         path: Utf8PathBuf,
-        /// What is wrong.
         source: PemError,
     },
-    /// One of them cannot be read.
+    /// A certificate in the bundle is malformed.
     #[error("cannot parse a certificate in {path}")]
     Certificate {
-        /// Their file.
         path: Utf8PathBuf,
-        /// What is wrong.
         source: CertificateError,
     },
-    /// A file could not be replaced.
+    /// A file could not be replaced or removed.
     #[error("cannot write {path}")]
     Write {
-        /// Which.
         path: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
 }
 
-/// Takes a step with the authority in `files`. Returns whether anything changed: `false` if it was done before.
+/// Applies one rotation step to the CA in `files`. Returns `false` if the step had already been applied.
 pub fn step(files: &AuthorityFiles, step: Step, key_type: KeyType, now: Timestamp) -> Result<bool, RotateError> {
     let rotation = Rotation::load(files)?;
     match step {
@@ -85,11 +79,11 @@ pub fn step(files: &AuthorityFiles, step: Step, key_type: KeyType, now: Timestam
 
 struct Rotation<'a> {
     files: &'a AuthorityFiles,
-    /// Whose key is there; if none is, the former one.
+    /// The CA whose key is installed, or the old CA if the key file is missing.
     current: Certificate,
     trusted: Vec<CertificateDer<'static>>,
     next_files: AuthorityFiles,
-    /// The new one's certificate, while that waits.
+    /// The certificate of the staged CA, if there is one.
     next: Option<CertificateDer<'static>>,
 }
 
@@ -109,7 +103,7 @@ impl<'a> Rotation<'a> {
         };
         let current = match Authority::load(files) {
             Ok(authority) => authority.certificate().clone(),
-            // Its key is lost: that is why another one is wanted.
+            // The CA key is lost, which is a reason to rotate. Identify the CA from the bundle.
             Err(LoadError::Read(ReadError::Missing(path))) if path == files.key => {
                 let mut others = trusted.iter().filter(|one| next.as_ref() != Some(one));
                 let former = match (others.next(), others.next()) {
@@ -129,7 +123,8 @@ impl<'a> Rotation<'a> {
         Ok(Self { files, current, trusted, next_files, next })
     }
 
-    /// Whether the new authority's key has taken its place. Where its own files are not, as in a copy of the cluster's secrets, one sees it by the others.
+    /// Returns whether the new CA's key is installed. If the staged files are absent, as in a copy of the cluster's
+    /// secrets, infers this from the bundle.
     fn has_moved(&self) -> bool {
         match &self.next {
             Some(next) => next == self.current.der(),
@@ -148,18 +143,20 @@ impl<'a> Rotation<'a> {
             .any(|one| self.place(one) > self.place(self.current.der()) && subject(one).as_ref() == Some(&name))
     }
 
-    /// Whether one was followed by the current one. Others may be trusted besides, which no rotation is about.
+    /// Returns whether a certificate is the CA that the current one replaced. The bundle may also hold unrelated CAs,
+    /// which rotation ignores.
     fn is_former(&self, one: &CertificateDer<'static>) -> bool {
         let name = subject(one).map(|name| name.successor());
         self.place(one) < self.place(self.current.der()) && name.as_ref() == Some(&self.current.subject)
     }
 
-    /// Whether one was to follow as the current one does, and its key was lost: that may be anywhere.
+    /// Returns whether a certificate is from an earlier attempt at this rotation, whose staged key was lost. It must be
+    /// dropped, because that key could be anywhere.
     fn is_abandoned(&self, one: &CertificateDer<'static>) -> bool {
         self.place(one) < self.place(self.current.der()) && subject(one).as_ref() == Some(&self.current.subject)
     }
 
-    /// New ones come last.
+    /// Returns a certificate's index in the bundle. New CAs are appended.
     fn place(&self, one: &CertificateDer<'_>) -> Option<usize> {
         self.trusted.iter().position(|other| other == one)
     }
@@ -171,7 +168,7 @@ impl<'a> Rotation<'a> {
                     "the previous CA rotation is unfinished; run the `drop` step first",
                 ));
             }
-            // It was, but for what lies beside it.
+            // The previous rotation finished, except for removing its staged files.
             self.tidy()?;
             self.next = None;
         }
@@ -229,7 +226,7 @@ impl<'a> Rotation<'a> {
             .map_err(|source| RotateError::Write { path: path.clone(), source })
     }
 
-    /// Removes the files in which the new authority waited. The certificate goes last: by it one sees that they are there.
+    /// Removes the staged CA's files. The certificate is removed last, because it marks their presence.
     fn tidy(&self) -> Result<(), RotateError> {
         for path in [&self.next_files.key, &self.next_files.certificate] {
             match std::fs::remove_file(path) {

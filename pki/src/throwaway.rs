@@ -12,21 +12,21 @@ use std::collections::BTreeSet;
 use std::fmt;
 use zeroize::Zeroizing;
 
-/// How long it is valid: longer than any restore, shorter than anybody could forget it.
+/// The leaf's lifetime: longer than any restore, but short enough that a forgotten certificate soon expires.
 pub const THROWAWAY_LIFE: SignedDuration = SignedDuration::from_hours(7 * 24);
 
-/// One authority's certificate, and its one leaf for both ends of the connection, all as PEM.
+/// A single-use CA certificate and its only leaf, which both client and server use. All fields are PEM.
 pub struct Throwaway {
-    /// The authority's certificate.
+    /// The CA certificate.
     pub authority: String,
-    /// The leaf's certificate: good for `localhost`, `127.0.0.1` and `::1`, as server and as client.
+    /// The leaf certificate, valid as server and client for `localhost`, `127.0.0.1` and `::1`.
     pub certificate: String,
     /// The leaf's private key.
     pub key: Zeroizing<String>,
 }
 
 impl Throwaway {
-    /// Makes one. It is valid from an hour before `now` for [`THROWAWAY_LIFE`] after it.
+    /// Generates the CA and its leaf. The leaf is valid from an hour before `now` until [`THROWAWAY_LIFE`] after it.
     pub fn make(now: Timestamp) -> Result<Self, AuthorityError> {
         let authority = Authority::create(&Name::new("e2d throw-away authority"), KeyType::EcdsaP256, now)?;
         let leaf = Leaf::new("gated", Name::new("e2d gated etcd"), Usage::ServerAndClient).serving(&BTreeSet::new());

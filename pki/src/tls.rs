@@ -18,39 +18,38 @@ use rustls::{ClientConfig, DigitallySignedStruct, DistinguishedName, Error, Serv
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use std::sync::{Arc, PoisonError, RwLock};
 
-/// An identity that can be swapped under running servers and clients.
+/// An identity that can be replaced while servers and clients are using it.
 #[derive(Debug)]
 pub struct Live(RwLock<Arc<Identity>>);
 
 impl Live {
-    /// Starts with `identity`.
     #[must_use]
     pub fn new(identity: Identity) -> Arc<Self> {
         Arc::new(Self(RwLock::new(Arc::new(identity))))
     }
 
-    /// The identity that the next handshake takes.
+    /// Returns the identity that the next handshake will use.
     #[must_use]
     pub fn current(&self) -> Arc<Identity> {
-        // Nothing can panic between locking and unlocking, so that poison means nothing here.
+        // Nothing can panic while the lock is held, so poisoning can be ignored.
         Arc::clone(&self.0.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Swaps the identity, certificate and trust at once, and returns the former one. Connections that
-    /// are established live on.
+    /// Atomically replaces the certificate and the trusted CAs, and returns the previous identity. Established
+    /// connections stay open.
     pub fn replace(&self, identity: Identity) -> Arc<Identity> {
         let next = Arc::new(identity);
         std::mem::replace(&mut self.0.write().unwrap_or_else(PoisonError::into_inner), next)
     }
 
-    /// Loads the files again and swaps to what they hold. On an error the former identity stays in use.
+    /// Reloads the identity from its files and returns the previous one. On error, the previous identity stays in use.
     pub fn reload(&self, files: &IdentityFiles, now: Timestamp) -> Result<Arc<Identity>, IdentityError> {
         Ok(self.replace(Identity::load(files, now)?))
     }
 }
 
-/// A server that demands a client certificate. Protocols (ALPN) are the caller's to add. `clock` is
-/// [`rustls::time_provider::DefaultTimeProvider`] outside of tests.
+/// Returns a server configuration that requires a client certificate. The caller adds ALPN protocols. Outside tests,
+/// `clock` is [`rustls::time_provider::DefaultTimeProvider`].
 pub fn server_config(live: &Arc<Live>, clock: Arc<dyn TimeProvider>) -> Result<ServerConfig, Error> {
     let mut config = ServerConfig::builder_with_details(chain::provider(), clock)
         .with_safe_default_protocol_versions()?
@@ -61,12 +60,12 @@ pub fn server_config(live: &Arc<Live>, clock: Arc<dyn TimeProvider>) -> Result<S
     Ok(config)
 }
 
-/// A client that shows its certificate. Protocols (ALPN) are the caller's to add. `clock` as for
-/// [`server_config`].
+/// Returns a client configuration that presents the identity's certificate. The caller adds ALPN protocols. See
+/// [`server_config`] for `clock`.
 pub fn client_config(live: &Arc<Live>, clock: Arc<dyn TimeProvider>) -> Result<ClientConfig, Error> {
     let mut config = ClientConfig::builder_with_details(chain::provider(), clock)
         .with_safe_default_protocol_versions()?
-        // What rustls calls dangerous is any verifier of one's own; this one asks webpki's.
+        // rustls marks every custom verifier as dangerous. This one delegates to webpki.
         .dangerous()
         .with_custom_certificate_verifier(Arc::new(Now(Arc::clone(live))))
         .with_client_cert_resolver(Arc::new(Now(Arc::clone(live))));
@@ -74,7 +73,7 @@ pub fn client_config(live: &Arc<Live>, clock: Arc<dyn TimeProvider>) -> Result<C
     Ok(config)
 }
 
-/// Answers rustls's questions with the identity of this moment.
+/// Implements rustls's certificate resolvers and verifiers by delegating to the current identity.
 #[derive(Debug)]
 struct Now(Arc<Live>);
 
@@ -95,8 +94,8 @@ impl ResolvesClientCert for Now {
 }
 
 impl ClientCertVerifier for Now {
-    /// No hints: they would have to outlive the authorities that they name, and a client with one
-    /// certificate needs none.
+    /// Sends no CA hints: the borrowed slice would have to outlive a reload, and a client with one certificate needs
+    /// none.
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         &[]
     }

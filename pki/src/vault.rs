@@ -13,32 +13,31 @@ use zeroize::Zeroizing;
 /// A future that a trait object can return.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// Why a vault did not do what it was asked.
+/// A failed read or write of a secret.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot {} secret {name}", if *.writing { "write" } else { "read" })]
 pub struct VaultError {
-    /// What it is about.
+    /// The secret's name.
     pub name: String,
-    /// Whether it was to be written. It may have been.
+    /// Whether the operation was a write. A failed write may still have taken effect.
     pub writing: bool,
-    /// What went wrong.
     pub source: Box<dyn Error + Send + Sync>,
 }
 
-/// A place for secrets.
+/// A store of named secrets.
 pub trait Vault: Send + Sync {
-    /// Reads a value. `None`: the vault was reached and has none of this name.
+    /// Reads a secret. Returns `None` only if the store was reached and has no secret of this name.
     fn read<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Option<Zeroizing<Vec<u8>>>, VaultError>>;
 
-    /// Keeps a value if there is none of this name; else returns `false` and changes nothing. One that is not `private`, such as a
-    /// certificate, may be shown to everybody.
+    /// Stores a secret unless it exists, in which case it returns `false` and changes nothing. A value that is not
+    /// `private`, such as a certificate, may be world-readable.
     fn create<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<bool, VaultError>>;
 
-    /// Keeps a value, whatever there was of this name.
+    /// Stores a secret, overwriting any existing value.
     fn replace<'a>(&'a self, name: &'a str, value: &'a [u8], private: bool) -> BoxFuture<'a, Result<(), VaultError>>;
 }
 
-/// A folder whose files are called as the secrets are: for one machine, or for a medium that is locked away.
+/// A secret store with one file per secret, named after it. Suits a single machine or an offline copy.
 #[derive(Clone, Debug)]
 pub struct Folder(pub Utf8PathBuf);
 
@@ -55,7 +54,7 @@ impl Folder {
         let path = self.0.join(name);
         let folder = durable::parent_dir(&path);
         std::fs::create_dir_all(folder)?;
-        // Whoever writes the same secret at the same time has the same name for what is not finished.
+        // Concurrent writers of one secret would use the same temporary file.
         let _lock = durable::lock(folder)?;
         match durable::create(&path, value, if private { SECRET } else { PUBLIC }, None) {
             Ok(()) => Ok(true),

@@ -10,48 +10,40 @@ use camino::{Utf8Path, Utf8PathBuf};
 use jiff::Timestamp;
 use std::io;
 
-/// Where an authority lies.
+/// The paths of a CA's certificate and private key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AuthorityFiles {
-    /// Its certificate, perhaps among others: see [`Authority::from_pem`].
+    /// The certificate, or a bundle that contains it; see [`Authority::from_pem`].
     pub certificate: Utf8PathBuf,
-    /// Its private key.
     pub key: Utf8PathBuf,
 }
 
-/// Why an authority was not loaded.
+/// An error loading a CA from its files.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
-    /// One of its files.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// It must count as known to everybody: see [`Exposure`].
+    /// The key is world-accessible and must be assumed compromised; see [`Exposure`].
     #[error("CA key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
     Exposed {
-        /// The key's file.
         path: Utf8PathBuf,
-        /// Its mode.
         mode: u32,
     },
-    /// What the files hold.
+    /// The files do not contain a valid CA.
     #[error("cannot load a CA from {certificate} and {key}")]
     Authority {
-        /// The certificate's file.
         certificate: Utf8PathBuf,
-        /// The key's file.
         key: Utf8PathBuf,
-        /// What is wrong.
         source: AuthorityError,
     },
 }
 
-/// What to do with an authority that is there already.
+/// What [`Authority::init`] does if a CA already exists.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Existing {
-    /// Leave it.
+    /// Leave the existing CA unchanged.
     Keep,
-    /// Put the new one in its place. The former files stay beside it, their names ending in `.old`; what
-    /// was called so before is gone.
+    /// Replace the CA. The previous files get the suffix `.old`, overwriting any earlier `.old` files.
     Replace,
 }
 
@@ -60,52 +52,47 @@ pub enum Existing {
 pub enum Saved {
     /// Both files are new.
     Created,
-    /// A key without a certificate was there, as a crash between the two leaves it: it got one.
+    /// A key existed without a certificate, as after a crash between the two writes. A certificate was created for it.
     Completed,
-    /// Both files are new, and the former ones end in `.old`.
+    /// Both files are new, and the previous ones have the suffix `.old`.
     Replaced,
 }
 
-/// Why an authority was not made, or not saved.
+/// An error creating or saving a CA.
 #[derive(Debug, thiserror::Error)]
 pub enum SaveError {
-    /// An authority is there. It is as it was.
+    /// A CA already exists. It was left unchanged.
     #[error("{0} already exists; refusing to overwrite a CA")]
     Exists(Utf8PathBuf),
-    /// There is a certificate, but not its key, which may lie elsewhere. It is as it was.
+    /// The certificate exists without its key, which may be stored elsewhere. It was left unchanged.
     #[error("{certificate} exists but {key} does not; nothing was written because the CA key may be stored elsewhere")]
     KeyElsewhere {
-        /// The certificate's file.
         certificate: Utf8PathBuf,
-        /// Where its key should be.
+        /// The expected path of the key.
         key: Utf8PathBuf,
     },
-    /// The key that is there. It is as it was.
+    /// The existing key is unusable. It was left unchanged.
     #[error("cannot use existing key {path}")]
     ExistingKey {
-        /// The key's file.
         path: Utf8PathBuf,
-        /// What is wrong with it.
         source: KeyError,
     },
-    /// A file that is there.
+    /// An existing file cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// It could not be made. Nothing was written.
+    /// The CA could not be generated. Nothing was written.
     #[error("cannot create the CA")]
     Authority(#[from] AuthorityError),
-    /// A file could not be written. A key may be there without its certificate: do it again.
+    /// A file could not be written. This may leave a key without its certificate, which a retry completes.
     #[error("cannot write {path}")]
     Write {
-        /// The file.
         path: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
 }
 
 impl Authority {
-    /// Loads an authority from its two files.
+    /// Loads a CA from its certificate and key files. Rejects a world-accessible key.
     pub fn load(files: &AuthorityFiles) -> Result<Self, LoadError> {
         let AuthorityFiles { certificate, key } = files;
         let (certificate_text, key_text) = (durable::read(certificate)?, durable::read(key)?);
@@ -119,11 +106,10 @@ impl Authority {
         })
     }
 
-    /// Makes an authority and its two files: the key with mode 0600, the certificate with 0644.
-    /// Missing folders are made.
+    /// Creates a CA and writes its key with mode 0600 and its certificate with mode 0644. Creates missing directories.
     ///
-    /// The key is written first, for a certificate without its key is of no use to anybody, while a key
-    /// without its certificate is completed by the next call.
+    /// The key is written first: after a crash, the next call can create a certificate for an existing key, whereas a
+    /// certificate without its key is useless.
     pub fn init(
         files: &AuthorityFiles,
         name: &Name,
@@ -136,7 +122,7 @@ impl Authority {
         for path in [certificate, key] {
             create_folder_of(path)?;
         }
-        // Without it, two runs at once could each leave one file of two authorities.
+        // Without the lock, two concurrent runs could leave the key of one CA and the certificate of another.
         let folder = durable::parent_dir(key);
         let failed = |source| SaveError::Write { path: folder.into(), source };
         let _lock = durable::lock(folder).map_err(failed)?;
@@ -163,7 +149,7 @@ impl Authority {
                 set_aside(path)?;
             }
         }
-        // Not written over even if it appeared just now.
+        // Never overwrites, even if the key appeared after the check above.
         durable::create(key, text.as_bytes(), SECRET, owner).map_err(|error| refused(key, error))?;
         authority.create_certificate(certificate, owner)?;
         Ok((authority, if found_key || found_certificate { Saved::Replaced } else { Saved::Created }))
@@ -186,7 +172,7 @@ fn create_folder_of(path: &Utf8Path) -> Result<(), SaveError> {
     std::fs::create_dir_all(folder).map_err(|source| SaveError::Write { path: folder.into(), source })
 }
 
-/// Also when it is a link that leads nowhere; what cannot be looked at is an error, not an absence.
+/// Returns whether `path` exists, counting a dangling symlink. A path that cannot be checked is an error, not absent.
 fn is_there(path: &Utf8Path) -> Result<bool, SaveError> {
     match std::fs::symlink_metadata(path) {
         Ok(_) => Ok(true),

@@ -11,23 +11,21 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 use zeroize::Zeroizing;
 
-/// The keys that the API server encrypts Secrets with in etcd, the newest first: a name and 32 bytes in base64 on each line.
+/// The API server's keys for encrypting Secrets at rest, newest first. Each line has a name and 32 bytes in base64.
 pub const ENCRYPTION_KEYS: &str = "pki/encryption.keys";
-/// What e2d's nodes seal gossip with: 32 bytes in base64. It is a secret of its own, so that an authority may be followed by another while they
-/// go on hearing each other.
+/// e2d's gossip key: 32 bytes in base64. It is separate from the CA key so that rotating the CA does not interrupt
+/// gossip.
 pub const GOSSIP_KEY: &str = "etcd/gossip.key";
 
-/// The keys in the text of [`ENCRYPTION_KEYS`], each with its name.
+/// Parses the content of [`ENCRYPTION_KEYS`] into pairs of name and key.
 ///
-/// # Errors
-///
-/// The number of the first line that holds none, or a name for the second time. Whoever left out such a line could not read what was encrypted
-/// with its key.
+/// Fails with the number of the first line that has no valid key or repeats a name. Skipping that line would make the
+/// data encrypted with its key unreadable.
 pub fn encryption_keys(text: &str) -> Result<Vec<(&str, &str)>, usize> {
     let mut keys = Vec::new();
     for (number, line) in (1..).zip(text.lines()) {
         let (name, key) = line.split_once(' ').ok_or(number)?;
-        // The API server wants it padded.
+        // The API server requires padded base64.
         let is_key = key.len() == 44 && base64::decode(key.as_bytes()).is_some_and(|bytes| bytes.len() == 32);
         let is_name =
             !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
@@ -39,62 +37,59 @@ pub fn encryption_keys(text: &str) -> Result<Vec<(&str, &str)>, usize> {
     if keys.is_empty() { Err(1) } else { Ok(keys) }
 }
 
-/// Whose secrets they are.
+/// The cluster that secrets are created for.
 #[derive(Clone, Copy, Debug)]
 pub struct Owner<'a> {
     /// The cluster's name.
     pub cluster: &'a str,
-    /// The account and region that it is in.
+    /// The cluster's AWS account and region.
     pub environment: &'a str,
-    /// The kind of key that authorities get. Service accounts' is always RSA.
+    /// The key type for the CAs. The service account key is always RSA.
     pub key_type: KeyType,
 }
 
-/// Why the set is not whole. What was made before stays.
+/// An error creating, checking or copying the cluster's secrets. Secrets that were already written remain.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretsError {
-    /// The vault.
+    /// The secret store failed.
     #[error(transparent)]
     Vault(#[from] VaultError),
-    /// A key is there, or was to be made, and cannot be used.
+    /// A key cannot be parsed or generated.
     #[error("secret {name} is not a usable key")]
     Key {
-        /// Which.
         name: String,
-        /// What is wrong.
         source: KeyError,
     },
-    /// An authority's certificate could not be made.
+    /// A CA certificate could not be generated.
     #[error("cannot create certificate {name}")]
     Authority {
-        /// Which.
         name: String,
-        /// Why.
         source: AuthorityError,
     },
-    /// It was there once: what belongs to it still is. Another one in its place would be of no use, and would hide the loss.
+    /// The secret is missing, but one that is created after it exists, so it must have been lost. A regenerated secret
+    /// would be useless and would hide the loss.
     #[error("secret {0} is missing, but related secrets exist")]
     Lost(String),
-    /// Another one is there, and was not to be replaced.
+    /// The destination has a different value, and replacing it was not requested.
     #[error("secret {0} already exists with different content")]
     Differs(String),
-    /// Two secrets are of two generations: one of them was brought back, or put there, alone.
+    /// A CA key does not match its certificate, because only one of the two was restored or replaced.
     #[error("secret {key} does not match {certificate}: they belong to different CAs")]
     Strangers {
-        /// The private key.
+        /// The name of the key's secret.
         key: String,
-        /// The certificates of its authority.
+        /// The name of the CA bundle's secret.
         certificate: String,
     },
-    /// There is none to copy.
+    /// The source store lacks a secret to copy.
     #[error("secret {0} does not exist")]
     Missing(String),
-    /// What another machine has just kept is gone.
+    /// Another process created the secret first, but it was deleted before it could be read.
     #[error("secret {0} was deleted by another process while secrets were being created")]
     Gone(String),
 }
 
-/// The names of all secrets, and whether each is private.
+/// Returns the name of each secret and whether it is private.
 pub fn names() -> impl Iterator<Item = (String, bool)> {
     let authorities =
         Trust::ALL.into_iter().flat_map(|trust| [(file(trust, "key"), true), (file(trust, "crt"), false)]);
@@ -111,7 +106,8 @@ fn file(trust: Trust, ending: &str) -> String {
     format!("{}.{ending}", trust.stem())
 }
 
-/// Fails if the key of an authority belongs to none of its certificates, in a vault that gets those of `more` which it lacks.
+/// Fails if a CA's key matches none of the certificates in its bundle. Secrets that the store lacks are taken from
+/// `more`.
 pub async fn check(vault: &dyn Vault, more: &BTreeMap<String, Zeroizing<String>>) -> Result<(), SecretsError> {
     for trust in Trust::ALL {
         let [certificate, key] = ["crt", "key"].map(|ending| file(trust, ending));
@@ -129,8 +125,8 @@ pub async fn check(vault: &dyn Vault, more: &BTreeMap<String, Zeroizing<String>>
     Ok(())
 }
 
-/// Whether a key is that of one of some certificates: while one authority follows another, there are two. What cannot be read is told by whoever
-/// needs it.
+/// Returns whether `key` matches one of `certificates`, of which there are two during a CA rotation. Unparsable input
+/// counts as a match, because the code that uses it reports the error.
 fn belongs(certificates: &[u8], key: &[u8]) -> bool {
     let key = pem::private_key(key).ok().and_then(|key| pair::public_key_info(&key));
     let all = pem::certificates(certificates).unwrap_or_default().into_iter().map(Certificate::parse);
@@ -138,14 +134,15 @@ fn belongs(certificates: &[u8], key: &[u8]) -> bool {
     all.is_empty() || key.is_none_or(|key| all.iter().any(|one| one.public_key_info() == key))
 }
 
-/// Makes those secrets that the vault lacks. Returns the names of those that are new.
+/// Creates the secrets that the store lacks, and returns their names.
 ///
-/// A key comes before what is made from it, and that is made from the key which the vault has, whoever made it: so machines that do
-/// this at once, or one that was interrupted, end with one set that belongs together. For the same reason a key that is missing where what
-/// came after it is there was lost, and is not made again.
+/// Each key is stored before the certificate or public key derived from it, and that is always derived from the stored
+/// key, whichever machine created it. Concurrent or interrupted runs therefore converge on one consistent set. It also
+/// follows that a key that is missing while a later secret exists was lost; it is not regenerated.
 pub async fn complete(vault: &dyn Vault, owner: Owner<'_>, now: Timestamp) -> Result<Vec<String>, SecretsError> {
     let mut made = Vec::new();
-    // Each of these comes before the one that is read first here.
+    // In each pair, the second secret is created before the first. Read the later one first, so that a concurrent run
+    // is not mistaken for a loss.
     let authorities = Trust::ALL.map(|trust| (file(trust, "crt"), file(trust, "key")));
     let [private, public] = SERVICE_ACCOUNT;
     let others = [(public.to_owned(), private.to_owned()), (GOSSIP_KEY.into(), ENCRYPTION_KEYS.into())];
@@ -180,9 +177,10 @@ pub async fn complete(vault: &dyn Vault, owner: Owner<'_>, now: Timestamp) -> Re
     Ok(made)
 }
 
-/// Brings the secrets of one vault to another. Returns the names of those that were not the same there, and whether there was none.
+/// Copies all secrets from one store to another. Returns the name of each secret that was written, and whether it was
+/// new in the destination.
 ///
-/// Nothing is written if one of them is missing, or if one differs and may not be replaced.
+/// Writes nothing if the source lacks a secret, or if one differs and `replace` is false.
 pub async fn copy(from: &dyn Vault, to: &dyn Vault, replace: bool) -> Result<Vec<(String, bool)>, SecretsError> {
     let mut changes = Vec::new();
     for (name, private) in names() {
@@ -201,7 +199,8 @@ pub async fn copy(from: &dyn Vault, to: &dyn Vault, replace: bool) -> Result<Vec
     Ok(changes.into_iter().map(|(name, _, _, is_new)| (name, is_new)).collect())
 }
 
-/// The private key that the vault has, or now has.
+/// Returns the stored private key, generating it if it is missing. If another process stores one first, returns that
+/// one.
 async fn key(
     vault: &dyn Vault,
     name: &str,

@@ -10,20 +10,19 @@ use jiff::Timestamp;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
-/// Leaves are renewed in the last third of their life: what has less than one n-th left was forgotten.
+/// A certificate with less than 1/n of its lifetime left is overdue, since renewal starts when a third is left.
 const FORGOTTEN_IN_LAST: i32 = 4;
 
-/// One thing to mend.
+/// A problem for an operator to fix.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
-    /// The file.
     pub path: Utf8PathBuf,
-    /// What is wrong with it, in words.
+    /// A description of the problem.
     pub what: String,
 }
 
-/// Finds what is refused, ends soon, lies open, or has no key; and which server's certificate is not good for one of `hosts`. Those that
-/// are good on the loopback alone are meant to be.
+/// Lists certificates that are invalid, expire soon or have no key, keys that are accessible to others, and server
+/// certificates that lack a SAN for one of `hosts`. A certificate with only loopback SANs is assumed to be intentional.
 #[must_use]
 pub fn problems(inspection: &Inspection, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<Problem> {
     let all = inspection.files.iter().flat_map(|file| {
@@ -39,13 +38,14 @@ fn in_file(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<Str
             let mut said: Vec<String> = certificates.iter().filter_map(|one| in_certificate(one, now)).collect();
             match &certificates[..] {
                 [leaf, ..] if !leaf.certificate.is_authority => said.extend(in_leaf(leaf, hosts)),
-                // While one authority follows another, the key is that of either.
+                // During a CA rotation, the key may match either certificate.
                 authorities => said.extend(stranger(authorities)),
             }
             said
         }
         Content::UnusableKey { why } => vec![why.clone()],
-        // Keys of other kinds, and texts, are called so too.
+        // Unrelated keys and text files also use `.key` and `.pem`, so report only unreadable files and those named as
+        // certificates.
         Content::Unknown { why }
             if file.mode.is_none() || matches!(file.path.extension(), Some("crt" | "cer" | "cert")) =>
         {
@@ -63,7 +63,7 @@ fn in_file(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<Str
 fn in_certificate(report: &CertificateReport, now: Timestamp) -> Option<String> {
     let validity = report.certificate.validity;
     let is_bad = match &report.verdict {
-        // It can issue nothing that outlives it.
+        // A leaf cannot outlive its CA, so the CA needs at least one leaf lifetime left.
         Verdict::Authority => now + LEAF_LIFE > validity.not_after,
         Verdict::Trusted(_) => {
             let left = validity.not_after.duration_since(now);
@@ -74,7 +74,8 @@ fn in_certificate(report: &CertificateReport, now: Timestamp) -> Option<String> 
     is_bad.then(|| verdict(report, now))
 }
 
-/// The key beside authorities that is none of theirs. It may be elsewhere.
+/// Reports a key next to a CA bundle that matches none of its certificates. A missing CA key is not a problem, because
+/// it may be stored elsewhere.
 fn stranger(authorities: &[CertificateReport]) -> Option<String> {
     let keys: Option<Vec<_>> = authorities
         .iter()

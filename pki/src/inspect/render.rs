@@ -6,7 +6,7 @@ use crate::permission::Exposure;
 use jiff::Timestamp;
 use serde::Serialize;
 
-/// Of the JSON's fields and their meaning; raised when one of them changes.
+/// The version of the JSON output. Increment it when a field or its meaning changes.
 pub const FORMAT: u32 = 1;
 
 const HEAD: [&str; 13] = [
@@ -24,11 +24,11 @@ const HEAD: [&str; 13] = [
     "MODE",
     "VERDICT",
 ];
-/// Hexadecimal digits of a fingerprint in the table; the JSON has all.
+/// The number of hex digits of a fingerprint that the table shows. The JSON has all of them.
 const FINGERPRINT_DIGITS: usize = 16;
 
-/// One line per certificate or key, columns separated by two blanks or more; what does not apply is `-`.
-/// Characters that a terminal would obey are escaped.
+/// Renders one line per certificate or key. Columns are separated by at least two spaces, and fields that do not apply
+/// are `-`. Control characters are escaped.
 #[must_use]
 pub fn table(inspection: &Inspection, now: Timestamp) -> String {
     lay_out(&rows(inspection, now))
@@ -73,7 +73,7 @@ fn rows(inspection: &Inspection, now: Timestamp) -> Vec<[String; 13]> {
     rows
 }
 
-/// All fields, pretty-printed, with the format's number.
+/// Renders all fields as pretty-printed JSON, with the format version.
 #[must_use]
 pub fn json(inspection: &Inspection) -> String {
     #[derive(Serialize)]
@@ -82,7 +82,7 @@ pub fn json(inspection: &Inspection) -> String {
         #[serde(flatten)]
         inspection: &'a Inspection,
     }
-    // Text and numbers alone: nothing in it can fail to be written.
+    // The document has only strings and numbers, so serialization cannot fail.
     serde_json::to_string_pretty(&Document { format: FORMAT, inspection }).unwrap_or_default() + "\n"
 }
 
@@ -130,7 +130,7 @@ fn usage(usage: &ExtendedUsage) -> String {
     }
 }
 
-/// What a verifier would say, and for how long.
+/// Formats the verification result and the number of days until expiry.
 pub(super) fn verdict(report: &CertificateReport, now: Timestamp) -> String {
     let days = |until: Timestamp| until.duration_since(now).as_hours() / 24;
     let left = days(report.certificate.validity.not_after);

@@ -6,10 +6,10 @@ const DEPTH: usize = 4;
 const FILES: usize = 1000;
 const ENDINGS: [&str; 5] = ["crt", "cer", "cert", "pem", "key"];
 
-/// A path that was found, or one that could not be looked into, with the reason.
+/// A file that was found, or a path that could not be searched, with the reason.
 pub(crate) type Entry = Result<Utf8PathBuf, (Utf8PathBuf, String)>;
 
-/// Given files as they are; of given folders what is in them, sorted.
+/// Expands each directory in `paths` to its certificate and key files, sorted. Other paths are returned unchanged.
 pub(crate) fn files(paths: &[Utf8PathBuf]) -> Vec<Entry> {
     let mut found = Vec::new();
     for path in paths {
@@ -48,7 +48,8 @@ fn enter(root: &Utf8Path, folder: &Utf8Path, depth: usize, found: &mut Vec<Entry
     }
 }
 
-/// Whether a link leads to where all is looked at anyway, as Kubernetes' mounted Secrets have one.
+/// Returns whether a symlink points inside `root`, which is searched anyway. Kubernetes Secret volumes contain such a
+/// link.
 fn is_within(root: &Utf8Path, link: &Utf8Path) -> bool {
     match (root.canonicalize_utf8(), link.canonicalize_utf8()) {
         (Ok(root), Ok(place)) => place.starts_with(root),

@@ -11,28 +11,26 @@ use camino::{Utf8Path, Utf8PathBuf};
 use rustls_pki_types::CertificateDer;
 use std::io;
 
-/// Why an action was not carried out.
+/// An error applying an action.
 #[derive(Debug, thiserror::Error)]
 pub enum ApplyError {
-    /// No key. Nothing was written.
+    /// Key generation failed. Nothing was written.
     #[error("cannot generate a private key")]
     Key(#[from] KeyError),
-    /// No certificate. Nothing was written.
+    /// Signing failed. Nothing was written.
     #[error("cannot issue the certificate")]
     Authority(#[from] AuthorityError),
-    /// A file. The former pair is in place, or the new one, or the new one but for a rename that the next
-    /// run does.
+    /// A write or rename failed. The directory has the old pair, the new pair, or the new pair with one rename left for
+    /// the next run.
     #[error("cannot write {path}")]
     Write {
-        /// The file.
         path: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
 }
 
-/// Carries out one action in `folder`, whose lock the caller holds or whose only writer it is. Doing one
-/// twice issues twice; the plan that asked for it would not.
+/// Applies one action in a directory. The caller must hold the directory's lock or be its only writer. Not idempotent:
+/// applying an action twice issues two certificates.
 pub fn apply(
     folder: &Utf8Path,
     action: &Action,
@@ -55,7 +53,7 @@ pub fn apply(
             }
             let key = key.to_pem()?;
             let former = durable::access(&paths.key);
-            // A group that may read a key was given that on purpose.
+            // Keep a group-accessible mode, because an administrator set it deliberately.
             let mode = former.map(|(_, mode)| mode).filter(|mode| Exposure::of(*mode) == Exposure::Group);
             let owner = owner.or(former.map(|(owner, _)| owner));
             let steps = pair::steps(&paths, key.as_bytes(), mode.unwrap_or(SECRET), certificate.as_bytes());
@@ -64,7 +62,8 @@ pub fn apply(
     }
 }
 
-/// The key that is there, if it is as good as a new one. Where an authority is replaced, somebody else may have had everything that came from it.
+/// Returns the existing key if it is safe to reuse. It is not reused after a change of CA, because everything issued by
+/// the old CA may be compromised.
 fn kept_key(path: &Utf8Path, because: &Reason) -> Option<PrivateKey> {
     use Reason::{Damaged, Exposed, OtherIssuer};
     let is_good = !matches!(because, Damaged(_) | Exposed | OtherIssuer(_));
@@ -72,7 +71,8 @@ fn kept_key(path: &Utf8Path, because: &Reason) -> Option<PrivateKey> {
     PrivateKey::from_pem(&content.bytes).ok()
 }
 
-/// The certificates behind the first, by which clients find the way to a root: the same ones, if it has the same issuer.
+/// Returns the existing file's intermediate certificates, which clients need to build a chain to the root. Returns none
+/// if the issuer has changed or the pair is corrupt.
 fn former_issuers(path: &Utf8Path, because: &Reason) -> Vec<CertificateDer<'static>> {
     let text = durable::read(path).ok().filter(|_| !matches!(because, Reason::Damaged(_) | Reason::OtherIssuer(_)));
     let chain = text.and_then(|text| pem::certificates(&text.bytes).ok()).unwrap_or_default();

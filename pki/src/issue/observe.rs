@@ -11,42 +11,41 @@ use crate::permission::Exposure;
 use camino::Utf8Path;
 use std::collections::BTreeMap;
 
-/// What is at the place of one leaf.
+/// The state of one leaf certificate's files.
 #[derive(Clone, Debug)]
 pub enum Found {
     /// At least one of the two files is missing.
     Missing {
-        /// Which.
+        /// The path of the missing file.
         file: String,
     },
-    /// A file is there that is not to be replaced: one that could not be read, an authority's, a secret of another kind.
+    /// A file exists that must not be replaced: it is unreadable, belongs to a CA, or is some other secret.
     Hidden {
-        /// What it is, or what the system said.
+        /// A description of the file, or the I/O error.
         why: String,
     },
-    /// Both files were read, and they are no pair.
+    /// Both files were read, but they are malformed or do not match.
     Damaged {
-        /// What is wrong with which.
+        /// The file and its defect.
         why: String,
     },
-    /// The key is a newer one, and its certificate waits beside the older.
+    /// A renewal was interrupted: the new key is in place, and its certificate is still in the `.next` file.
     Interrupted,
-    /// A certificate with its key.
+    /// A certificate and its matching key.
     Pair(Box<FoundPair>),
 }
 
-/// A certificate with its key.
+/// An existing certificate whose key matches.
 #[derive(Clone, Debug)]
 pub struct FoundPair {
-    /// What the certificate says.
     pub certificate: Certificate,
-    /// The authority's own signature is on it, and verifiers accept the chain while both are valid.
+    /// Whether the given CA signed the certificate and the chain verifies, ignoring expiry.
     pub is_ours: bool,
-    /// Who, besides its owner, may reach the key.
+    /// Who can access the key file.
     pub exposure: Exposure,
 }
 
-/// Looks at every wanted leaf.
+/// Reads the files of each desired certificate. The result is keyed by stem.
 #[must_use]
 pub fn observe(folder: &Utf8Path, wanted: &[Leaf], authority: &Certificate) -> BTreeMap<String, Found> {
     wanted.iter().map(|leaf| (leaf.stem.clone(), look(folder, leaf, authority))).collect()
@@ -61,7 +60,7 @@ fn look(folder: &Utf8Path, leaf: &Leaf, authority: &Certificate) -> Found {
         Ok(pair) => pair,
         Err(ReadError::Missing(path)) => return Found::Missing { file: path.to_string() },
         Err(ReadError::Io { path, source }) => return Found::Hidden { why: format!("{path}: {source}") },
-        // Something else lies there, which nobody asked to be replaced.
+        // The path holds something other than a key or certificate, so do not replace it.
         Err(error @ (ReadError::NotAFile(_) | ReadError::TooLarge(_))) => {
             return Found::Hidden { why: error.to_string() };
         }
@@ -87,12 +86,12 @@ fn look(folder: &Utf8Path, leaf: &Leaf, authority: &Certificate) -> Found {
     Found::Pair(Box::new(FoundPair { certificate, is_ours, exposure: Exposure::of(pair.key.mode) }))
 }
 
-/// Whether a new pair in this place would destroy what nobody can issue again: an authority, a key that others can open, or, where there is no
-/// certificate, anything but a key that gets one.
+/// Returns a reason if writing a new pair would destroy something that cannot be reissued: a CA certificate, an
+/// encrypted key, or a key file that has no certificate and cannot be reused for one.
 fn is_irreplaceable(paths: &Paths) -> Option<String> {
     let certificate = durable::read(&paths.certificate);
     let chain = certificate.as_ref().ok().and_then(|text| pem::certificates(&text.bytes).ok()).unwrap_or_default();
-    // Those after the first are its issuers.
+    // Check only the first certificate. The rest are its issuers.
     if chain.into_iter().next().is_some_and(|der| Certificate::parse(der).is_ok_and(|one| one.is_authority)) {
         return Some(format!("{} is a CA certificate", paths.certificate));
     }
@@ -108,8 +107,8 @@ fn is_irreplaceable(paths: &Paths) -> Option<String> {
     Some(format!("{}: {why}", paths.key))
 }
 
-/// Judged at a moment when the leaf was valid, since its age is the plan's affair, and for one use
-/// that it has, since its uses are.
+/// Returns whether the CA signed `leaf`. Verifies at the start of the leaf's validity period and accepts either usage,
+/// because the planner checks expiry and usages separately.
 pub(crate) fn was_issued_by(leaf: &Certificate, authority: &Certificate) -> bool {
     let Ok(roots) = chain::trust([authority.der()]) else { return false };
     let accepted = |usage| chain::verify(leaf.der(), &[], &roots, usage, leaf.validity.not_before).is_ok();

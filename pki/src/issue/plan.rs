@@ -12,79 +12,76 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// What to do, why, and when to ask again.
+/// The actions to apply, the reason for each, and when to plan again.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Plan {
-    /// In the order of the wanted leaves.
+    /// In the order of the desired certificates.
     pub actions: Vec<Action>,
-    /// When the next leaf becomes due. `None`: nothing changes with time alone.
+    /// When the next certificate becomes due, or the CA becomes valid. `None` if time alone changes nothing.
     pub wake_at: Option<Timestamp>,
-    /// One line for each wanted leaf.
+    /// The stem and verdict of each desired certificate.
     pub report: Vec<(String, Verdict)>,
 }
 
-/// One change of the folder.
+/// One change to the certificate directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Issue a certificate, for a new key if there is none that may be kept, and put both in their places.
+    /// Issue and write a certificate, with a new key unless the existing one can be reused.
     Issue {
-        /// What it should say.
         leaf: Box<Leaf>,
-        /// When it is valid: never beyond the authority.
+        /// Never extends past the CA's expiry.
         validity: Validity,
-        /// Why.
         because: Reason,
     },
-    /// Put the certificate that waits beside its key in its place.
+    /// Complete an interrupted renewal by renaming the `.next` certificate into place.
     Finish {
-        /// The leaf's file name without its ending.
+        /// The certificate's file name without its extension.
         stem: String,
     },
 }
 
-/// Why a leaf is issued.
+/// The reason for issuing a certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Reason {
-    /// A file is not there.
+    /// This file does not exist.
     Missing(String),
-    /// The two files are no pair.
+    /// The key and certificate are malformed or do not match.
     Damaged(String),
-    /// Another authority issued it, or nobody that can be verified.
+    /// The certificate does not verify against the current CA. The value is its issuer name.
     OtherIssuer(String),
-    /// It says something else than it should.
+    /// The certificate does not match its specification.
     Differs(Difference),
-    /// Everybody on the machine could reach its key.
+    /// The key was world-accessible.
     Exposed,
-    /// Not valid yet: it was issued under a clock that ran ahead.
+    /// The certificate is not valid yet, because the clock was ahead when it was issued.
     NotYetValid(Timestamp),
-    /// Not valid any more.
     Expired(Timestamp),
-    /// In the last part of its life.
+    /// The certificate is in its renewal window. The value is its expiry.
     Due(Timestamp),
 }
 
-/// What was decided about one leaf.
+/// The planner's decision for one certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// It is as it should be, and is issued anew from then on.
+    /// The certificate is up to date.
     Good {
-        /// When it becomes due.
+        /// When its renewal becomes due.
         due: Timestamp,
     },
-    /// It is as it should be, and cannot get a later end, because its authority ends then.
+    /// The certificate is due, but renewal cannot extend it because the CA expires at this time.
     AuthorityEnds(Timestamp),
-    /// It will be issued.
+    /// The certificate will be issued.
     Issue(Reason),
-    /// Its replacement will be finished; then it is looked at again.
+    /// An interrupted renewal will be completed, and the certificate checked again.
     Finish,
-    /// Nothing is done: what is there could not be looked at, or is not to be replaced.
+    /// Skipped, because the files could not be read or must not be replaced.
     Unknown(String),
-    /// Nothing can be issued: the authority is not valid now.
+    /// Nothing can be issued, because the CA is expired or not yet valid.
     AuthorityInvalid(Validity),
 }
 
-/// Decides. `found` has what was seen at the place of each leaf; a leaf without an entry was not looked
-/// at, and waits.
+/// Decides which certificates to issue. `found` has the observed state of each certificate by stem. A certificate
+/// without an entry was not observed, and is skipped.
 #[must_use]
 pub fn plan(wanted: &[Leaf], found: &BTreeMap<String, Found>, authority: &Certificate, now: Timestamp) -> Plan {
     let mut plan = Plan { actions: Vec::new(), wake_at: None, report: Vec::new() };
@@ -124,7 +121,8 @@ fn consider(leaf: &Leaf, found: Option<&Found>, authority: &Certificate, now: Ti
     }
 }
 
-/// What a certificate issued now would get. `None` while the authority is not valid.
+/// Returns the validity period for a certificate issued now, capped at the CA's expiry. Returns `None` while the CA is
+/// not valid.
 fn new_validity(leaf: &Leaf, authority: &Certificate, now: Timestamp) -> Option<Validity> {
     let full = Validity::from(now, BACKDATED, leaf.life)?;
     let validity = Validity { not_after: full.not_after.min(authority.validity.not_after), ..full };
@@ -134,7 +132,7 @@ fn new_validity(leaf: &Leaf, authority: &Certificate, now: Timestamp) -> Option<
 fn judge(leaf: &Leaf, pair: &FoundPair, new: Option<Validity>, now: Timestamp) -> Result<Verdict, Reason> {
     let certificate = &pair.certificate;
     if certificate.version != 3 {
-        // No verifier would say whose it is.
+        // Check this first: verifiers reject other versions, so the issuer cannot be determined.
         return Err(Reason::Differs(Difference::Version));
     }
     if !pair.is_ours {
@@ -158,13 +156,13 @@ fn judge(leaf: &Leaf, pair: &FoundPair, new: Option<Validity>, now: Timestamp) -
         return Ok(Verdict::Good { due });
     }
     match new {
-        // Else it would be issued again and again until both end.
+        // Without this case, every run would reissue the certificate until it and the CA expire.
         Some(new) if new.not_after <= validity.not_after => Ok(Verdict::AuthorityEnds(validity.not_after)),
         _ => Err(Reason::Due(validity.not_after)),
     }
 }
 
-/// The moment from which the last n-th of a life remains.
+/// Returns the time at which `1 / renew_in_last` of the lifetime remains.
 fn due(validity: Validity, renew_in_last: u32) -> Timestamp {
     let remaining = validity.life() / i32::try_from(renew_in_last.max(1)).unwrap_or(i32::MAX);
     validity.not_after.checked_sub(remaining).unwrap_or(validity.not_before)
@@ -230,7 +228,7 @@ mod tests {
         Timestamp::UNIX_EPOCH + SignedDuration::from_hours(hours)
     }
 
-    /// One real authority and one real leaf; the tests change what they say.
+    /// A real CA certificate, leaf specification and leaf certificate. The tests override their parsed fields.
     static REAL: LazyLock<(Certificate, Leaf, Certificate)> = LazyLock::new(|| {
         let now = moment(400_000);
         let authority = Authority::create(&Authority::default_name(), KeyType::EcdsaP256, now).unwrap();
@@ -290,14 +288,14 @@ mod tests {
         })
     }
 
-    /// What the folder holds after the plan's action.
+    /// Returns the observed state after a certificate with this validity has been issued.
     fn after(validity: Validity) -> Found {
         let certificate = saying(&REAL.2, validity, 3);
         Found::Pair(Box::new(FoundPair { certificate, is_ours: true, exposure: Exposure::Owner }))
     }
 
     proptest! {
-        /// S20: taking an observation away never leads to an act.
+        /// S20: a missing observation never leads to an action.
         #[test]
         fn ignorance_never_acts(found in any_found(), authority in any_validity(), hour in 300_000_i64..600_000) {
             let _ = found;
@@ -322,7 +320,8 @@ mod tests {
             }
         }
 
-        /// Nothing happens before `wake_at`; at it, a good leaf is issued if it can get a later end.
+        /// No action is planned before `wake_at`. At `wake_at`, a valid certificate is renewed if that extends its
+        /// expiry.
         #[test]
         fn waking_later_is_not_needed(validity in any_validity(), authority in any_validity(), hour in 300_000_i64..500_000) {
             let found = after(validity);

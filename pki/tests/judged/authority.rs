@@ -43,13 +43,13 @@ fn the_key_of_an_authority_is_written_as_the_old_program_reads_it() {
     let bench = Bench::new();
     bench.authority(KeyType::Rsa2048);
     assert!(bench.text("ca.key").starts_with("-----BEGIN RSA PRIVATE KEY-----\n"));
-    // The same bytes as openssl's own.
+    // The encoding is byte-identical to openssl's.
     assert_eq!(bench.openssl("rsa -in ca.key -traditional"), bench.text("ca.key"));
     let mode = |name| std::fs::metadata(bench.path(name)).unwrap().permissions().mode() & 0o7777;
     assert_eq!((mode("ca.key"), mode("ca.crt")), (0o600, 0o644));
 }
 
-/// Every form in which a key can lie on an old cluster's disk, each with its certificate by openssl.
+/// Covers every key format that an existing cluster may have on disk, each with a certificate from openssl.
 #[test]
 fn an_authority_made_by_openssl_issues_leaves_that_openssl_verifies() {
     for (make_key, label) in [
@@ -61,7 +61,7 @@ fn an_authority_made_by_openssl_issues_leaves_that_openssl_verifies() {
         let bench = Bench::new();
         bench.openssl(make_key);
         assert!(bench.text("ca.key").starts_with(label), "{make_key}");
-        // Encodings of names, order of attributes and key identifier (SHA-1) as openssl chooses them.
+        // openssl chooses the name encodings, the attribute order and the key identifier (SHA-1).
         bench.openssl(
             "req -x509 -new -key ca.key -days 3650 -addext keyUsage=critical,keyCertSign -subj /CN=old/O=Thunder/OU=sys/C=US/emailAddress=a@b.c -out ca.crt",
         );
@@ -135,7 +135,7 @@ fn what_is_no_authority_is_told_apart() {
     assert!(load("ca.crt", "small.key").contains("expected RSA (2048 to 8192 bits)"));
 }
 
-/// While one authority follows another, `ca.crt` holds both.
+/// During a CA rotation, `ca.crt` contains both CAs.
 #[test]
 fn of_a_bundle_the_certificate_of_the_key_is_taken() {
     let (old, new) = (Bench::new(), Bench::new());
@@ -161,7 +161,7 @@ fn an_existing_authority_is_never_written_over_unasked() {
     assert!(matches!(&error, SaveError::Exists(path) if *path == bench.path("tls/ca.key")), "{error}");
     assert_eq!(both(), written);
 
-    // As a crash between the two files leaves it.
+    // Simulate a crash between writing the key and the certificate.
     std::fs::remove_file(bench.path("tls/ca.crt")).unwrap();
     let (completed, saved) = init(Existing::Keep).unwrap();
     assert_eq!((saved, bench.text("tls/ca.key")), (Saved::Completed, written.1.clone()));
@@ -192,7 +192,7 @@ fn a_key_that_everybody_can_reach_issues_nothing() {
     }
 }
 
-/// RFC 5280 forbids two certificates of one issuer with one serial number.
+/// RFC 5280 requires serial numbers to be unique per issuer.
 #[test]
 fn serial_numbers_are_random_and_128_bits_wide() {
     let bench = Bench::new();
@@ -210,6 +210,6 @@ fn serial_numbers_are_random_and_128_bits_wide() {
         bits = [bits[0] + (serial >> 127) as u32, bits[1] + (serial & 1) as u32];
         assert!(serials.insert(serial));
     }
-    // A fair coin shows one face 40 times out of 40 less than once in 10^11.
+    // The probability that a random bit is the same in all 40 serial numbers is below 10^-11.
     assert!(bits.iter().all(|ones| (1..40).contains(ones)), "{bits:?}");
 }

@@ -13,7 +13,7 @@ use std::sync::Mutex;
 use std::task::{Context, Poll, Waker};
 use zeroize::Zeroizing;
 
-/// Runs a future that never waits: a folder answers at once.
+/// Polls a future once. The directory store's futures are always ready.
 fn at_once<T>(future: impl Future<Output = T>) -> T {
     match pin!(future).poll(&mut Context::from_waker(Waker::noop())) {
         Poll::Ready(value) => value,
@@ -39,7 +39,7 @@ fn controller() -> Controller {
     }
 }
 
-/// A folder with a cluster's secrets and the certificates of one controller.
+/// Creates a directory with a cluster's secrets and one controller's certificates.
 fn tree() -> (Bench, Vec<Wanted>) {
     let bench = Bench::new();
     at_once(secrets::complete(&Folder(bench.folder.clone()), owner(), now())).unwrap();
@@ -55,7 +55,7 @@ fn tree() -> (Bench, Vec<Wanted>) {
 #[test]
 fn the_golden_tree_of_a_controller() {
     let (bench, _) = tree();
-    // Their only lines are the keys.
+    // The listing shows each file's first line, which for these two is a random key.
     for name in [secrets::ENCRYPTION_KEYS, secrets::GOSSIP_KEY] {
         std::fs::remove_file(bench.path(name)).unwrap();
     }
@@ -63,7 +63,7 @@ fn the_golden_tree_of_a_controller() {
     assert_eq!(listing, include_str!("cluster.golden"), "the tree is now:\n{listing}");
 }
 
-/// openssl takes each leaf for its uses, on the word of its own authority, and for nothing else.
+/// openssl accepts each leaf only for its own usages, and only against its own CA.
 #[test]
 fn a_leaf_is_good_for_its_use_alone() {
     let (bench, leaves) = tree();
@@ -88,19 +88,20 @@ fn a_leaf_is_good_for_its_use_alone() {
     assert_eq!(masters.count(), 0);
 }
 
-/// Any number of machines fill one vault at once, each may stop after any write, and all end with one set that belongs together.
+/// Machines populate one store concurrently, and each may crash after any write. The result is always one consistent
+/// set of secrets.
 #[test]
 fn a_set_of_secrets_is_made_once() {
     #[derive(Clone, Copy, PartialEq)]
     enum Then {
-        /// This machine ends.
+        /// This machine crashes.
         Death,
-        /// Another one makes what this one is about to make, and ends.
+        /// Another machine creates the secret that this one is about to create, then crashes.
         Overtaken,
-        /// Another one makes all that is missing.
+        /// Another machine creates all missing secrets.
         Done,
     }
-    /// After some writes something happens just before the next one.
+    /// A store that injects a crash or a concurrent writer after `writes_left` writes.
     struct Race {
         folder: Folder,
         writes_left: Mutex<usize>,
@@ -144,7 +145,7 @@ fn a_set_of_secrets_is_made_once() {
             assert_eq!(at_once(secrets::complete(&race, owner(), now())).is_err(), then == Then::Death);
             at_once(secrets::complete(&folder, owner(), now())).unwrap();
             for trust in Trust::ALL {
-                // It says when key and certificate do not belong together.
+                // Loading fails if the key and certificate do not match.
                 Authority::load(&trust.files(&bench.folder)).unwrap();
             }
             let [private, public] = e2d_pki::cluster::SERVICE_ACCOUNT;
@@ -157,7 +158,7 @@ fn a_set_of_secrets_is_made_once() {
     assert_eq!(names.len(), secrets::names().count());
 }
 
-/// What was lost is named, and nothing is made in its place.
+/// The error names the lost secret, and no replacement is created.
 #[test]
 fn a_lost_secret_is_not_made_again() {
     for name in ["pki/ca.key", "pki/service_account.key", "pki/encryption.keys"] {

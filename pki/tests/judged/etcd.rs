@@ -20,15 +20,15 @@ use std::time::Duration;
 
 const DEADLINE: Duration = Duration::from_mins(1);
 
-/// Two members on loopback addresses of their own, so that no port of the machine is in the way.
+/// Two etcd members, each on its own loopback address to avoid port conflicts.
 struct Members {
     hosts: [String; 2],
     bin: Utf8PathBuf,
     _processes: Vec<Process>,
 }
 
-/// Addresses of this process and test: all of 127.0.0.0/8 is loopback, and the process id picks the
-/// last two bytes.
+/// Returns two addresses that are unique to this process and test. All of 127.0.0.0/8 is loopback, and the PID
+/// determines the last two bytes.
 fn addresses(test: u8) -> [String; 2] {
     let [_, high, middle, low] = std::process::id().to_be_bytes();
     [0, 1].map(|member| format!("127.{}.{}.{low}", 128 + test * 2 + member, middle ^ high))
@@ -66,7 +66,7 @@ impl Members {
         Ok(Self { hosts, bin, _processes: processes })
     }
 
-    /// etcdctl with the identity of a folder, against one member.
+    /// Runs etcdctl against one member, with the CA in `trusted` and the client certificate given by `identity`.
     fn etcdctl(&self, member: usize, trusted: &Bench, identity: (&Bench, &str), arguments: &[&str]) -> Result<String> {
         let (bench, stem) = identity;
         let output = Command::new(self.bin.join("etcdctl"))
@@ -86,7 +86,7 @@ impl Members {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// A write through the HTTP gateway of the first member, over our own TLS client.
+    /// Writes a key through the first member's HTTP gateway with this crate's TLS client, and returns the status line.
     fn gateway(&self, bench: &Bench) -> Result<String> {
         let files = IdentityFiles {
             certificate: bench.path("client.crt"),
@@ -107,7 +107,8 @@ impl Members {
             "POST /v3/kv/put HTTP/1.1\r\nHost: {host}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}"
         )?;
         let mut reply = Vec::new();
-        // etcd may end without a goodbye of TLS, which rustls reports; what came before counts.
+        // etcd may close the connection without a TLS `close_notify`, which rustls reports as an error. Keep the data
+        // already read.
         let _ = stream.read_to_end(&mut reply);
         let reply = String::from_utf8_lossy(&reply).into_owned();
         reply.lines().next().map(str::to_owned).context("no reply")
@@ -132,17 +133,17 @@ fn etcd_takes_our_tree_and_nobody_elses(version: EtcdVersion, salt: u8) -> Resul
     let (ours, theirs) = (tree(&hosts, |leaf| leaf)?, tree(&hosts, |leaf| leaf)?);
     let scratch = Scratch::new("pki-etcd")?;
     let members = Members::start(&scratch, &ours, version, hosts)?;
-    // A write through one member that the other serves: the peers took each other's leaves.
+    // Reading from one member what was written to the other proves that they accept each other's peer certificates.
     let client = (&ours, "client");
     wait_for(DEADLINE, "a write", || members.etcdctl(0, &ours, client, &["put", "k", "v"]))?;
     wait_for(DEADLINE, "the other member to serve it", || {
         let read = members.etcdctl(1, &ours, client, &["get", "k", "--print-value-only"])?;
         if read.trim() == "v" { Ok(()) } else { bail!("it serves {read:?}") }
     })?;
-    // The members' own leaves are clients too.
+    // The server certificate also works as a client certificate.
     members.etcdctl(0, &ours, (&ours, "server"), &["get", "k"])?;
     assert_eq!(members.gateway(&ours)?, "HTTP/1.1 200 OK");
-    // A stranger who knows our authority, and shows a leaf of his own.
+    // A client that trusts our CA but presents a certificate from another CA is rejected.
     let stranger = members.etcdctl(0, &ours, (&theirs, "client"), &["get", "k"]);
     assert!(stranger.is_err(), "{version}: a stranger read {stranger:?}");
     members.etcdctl(0, &ours, client, &["get", "k"])?;
@@ -164,7 +165,7 @@ fn etcd_3_6_takes_our_tree_and_nobody_elses() -> Result<()> {
     etcd_takes_our_tree_and_nobody_elses(EtcdVersion::V3_6, 1)
 }
 
-/// The reason for `clientAuth` in the server's leaf: without it etcd's gateway cannot reach etcd.
+/// Shows why the server certificate has `clientAuth`: without it, etcd's HTTP gateway cannot connect to etcd.
 fn the_gateway_needs_a_server_that_may_connect(version: EtcdVersion, salt: u8) -> Result<()> {
     let hosts = addresses(salt);
     let bench =
@@ -188,7 +189,7 @@ fn the_gateway_of_etcd_3_6_needs_a_server_that_may_connect() -> Result<()> {
     the_gateway_needs_a_server_that_may_connect(EtcdVersion::V3_6, 3)
 }
 
-/// S13: etcd reads certificate and key one after the other, at each handshake, and never finds two that do not belong together.
+/// S13: etcd reads the certificate and key separately at each handshake, and must never see a mismatched pair.
 #[test]
 fn no_handshake_fails_while_etcd_3_6_is_given_new_certificates() -> Result<()> {
     let (hosts, now) = (addresses(4), Timestamp::now());
@@ -196,7 +197,7 @@ fn no_handshake_fails_while_etcd_3_6_is_given_new_certificates() -> Result<()> {
     let bench = tree_of(&authority, &hosts, |leaf| leaf)?;
     let server = leaf::etcd(&Host::list(&hosts.join(","))?, KeyType::EcdsaP256, Role::Operate).remove(0);
     assert_eq!(server.stem, "server");
-    // All of its life is the last part.
+    // Make the certificate always due for renewal.
     let server = Leaf { renew_in_last: 1, ..server };
     let scratch = Scratch::new("pki-renewal")?;
     let members = Members::start(&scratch, &bench, EtcdVersion::V3_6, hosts)?;
@@ -211,7 +212,8 @@ fn no_handshake_fails_while_etcd_3_6_is_given_new_certificates() -> Result<()> {
     };
     let failed = std::thread::scope(|scope| {
         let askers = [(); 4].map(|()| scope.spawn(ask));
-        // Dates have whole seconds, and a certificate is issued for a later end alone.
+        // Advance by whole seconds: that is the resolution of expiry times, and renewal happens only if it extends the
+        // expiry.
         for second in (1..).take_while(|_| askers.iter().any(|asker| !asker.is_finished())) {
             bench.issue(&authority, std::slice::from_ref(&server), now + SignedDuration::from_secs(second));
         }

@@ -8,8 +8,8 @@ fn source(bench: &Bench, name: &str) -> SecretSource {
     SecretSource::AuthorityKey(bench.path(name))
 }
 
-/// The nodes of one cluster may hold one key in different formats: written by the old program, by
-/// openssl, or converted.
+/// Nodes of one cluster may have the same key in different formats: written by Go e2d, written by openssl, or
+/// converted.
 #[test]
 fn one_key_in_any_format_gives_one_secret() {
     let bench = Bench::new();
@@ -17,7 +17,7 @@ fn one_key_in_any_format_gives_one_secret() {
     bench.openssl("pkey -in pkcs1.key -out pkcs8.key");
     bench.openssl("ecparam -name prime256v1 -genkey -noout -out sec1.key");
     bench.openssl("pkey -in sec1.key -out ec8.key");
-    // With the curve's parameters in a section of their own, without the public key, and spelt out.
+    // Further variants: with a separate `EC PARAMETERS` block, and without the public key.
     let parameters = bench.openssl("ecparam -name prime256v1");
     bench.put("parameters.key", parameters + &bench.text("sec1.key"));
     bench.openssl("ec -in sec1.key -no_public -out private.key");
@@ -29,7 +29,7 @@ fn one_key_in_any_format_gives_one_secret() {
     assert_ne!(secret("pkcs1.key"), secret("sec1.key"));
 }
 
-/// RFC 5869 by openssl's own implementation, on the numbers of a key as openssl shows them.
+/// Compares with openssl's HKDF (RFC 5869), applied to the private scalar that openssl prints.
 #[test]
 fn openssl_derives_the_same_secret() {
     let bench = Bench::new();
@@ -59,7 +59,7 @@ fn a_key_file_is_taken_as_hex_base64_or_bytes() {
         GossipSecret::load(&SecretSource::KeyFile(bench.path(name)))
             .unwrap_or_else(|error| panic!("{name}: {error:?}"));
     }
-    // One value in its three forms is one secret.
+    // All three encodings of one value yield the same secret.
     bench.openssl("enc -base64 -in raw -out raw.base64");
     let raw = std::fs::read(bench.path("raw")).unwrap();
     let hex = hex::encode(&raw).to_uppercase();
@@ -84,7 +84,7 @@ fn two_sources_serve_for_a_rotation_if_they_differ() {
     assert!(matches!(error, SecretError::Same(..)), "{error}");
 }
 
-/// S18, S19: such a file is as good as public.
+/// S18, S19: a world-readable key must be assumed compromised.
 #[test]
 fn a_file_that_everybody_can_read_is_refused() {
     let bench = Bench::new();

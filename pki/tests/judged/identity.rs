@@ -4,7 +4,7 @@ use crate::openssl::{Bench, days, leaves, now};
 use e2d_pki::{Identity, IdentityError, IdentityFiles, KeyType, Usage, Warning};
 use std::net::{IpAddr, Ipv4Addr};
 
-/// Where the certificates of the tests are valid.
+/// An address that is in the SANs of the test certificates.
 const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
 fn files(bench: &Bench, stem: &str) -> IdentityFiles {
@@ -22,7 +22,7 @@ fn tree() -> Bench {
     bench
 }
 
-/// The error's sentence and its causes, with the folder left out.
+/// Returns the error chain from loading an identity, with the directory removed from paths.
 fn told(bench: &Bench, files: &IdentityFiles) -> String {
     let error = Identity::load(files, now()).unwrap_err();
     e2d_support::error::chain(&error).replace(&format!("{}/", bench.folder), "")
@@ -131,7 +131,7 @@ fn dates_are_told() {
         at(now() - days(1)),
         format!("{path} is not valid before 2026-11-22T11:00:00Z; current time is 2026-11-21T12:00:00Z")
     );
-    // An authority outlives its leaves, unless it is another's.
+    // A CA outlives its own leaves, so use an unrelated CA to test CA expiry.
     let old = Bench::new();
     let long_ago = now() - days(3700);
     let authority = e2d_pki::Authority::create(&e2d_pki::Name::new("old"), KeyType::EcdsaP256, long_ago).unwrap();
@@ -145,7 +145,7 @@ fn dates_are_told() {
     assert!(matches!(identity.warnings(), [Warning::AuthorityNotValid { .. }]), "{:?}", identity.warnings());
 }
 
-/// S19. The rule is in the documentation of `Exposure`.
+/// S19. The `permission` module documents the rule.
 #[test]
 fn a_key_that_everybody_can_reach_is_refused_and_a_groups_is_not() {
     let bench = tree();
@@ -162,7 +162,7 @@ fn a_key_that_everybody_can_reach_is_refused_and_a_groups_is_not() {
     }
 }
 
-/// An operator's own certificates may have keys of types that are not made here, and intermediates.
+/// Certificates supplied by an operator may have intermediates, and key types that this crate does not generate.
 #[test]
 fn keys_and_chains_of_others_are_taken() {
     let bench = Bench::new();

@@ -16,7 +16,7 @@ fn look(bench: &Bench) -> inspect::Inspection {
     inspect(std::slice::from_ref(&bench.folder), now())
 }
 
-/// File name to verdict, for certificates.
+/// Returns the verdict and key status of the first certificate in the named file.
 fn verdict(inspection: &inspect::Inspection, name: &str) -> (Verdict, PrivateKeyFile) {
     let file = inspection.files.iter().find(|file| file.path.file_name() == Some(name)).unwrap();
     match &file.content {
@@ -133,7 +133,7 @@ fn every_fault_is_an_answer_and_ends_nothing() {
     assert_eq!(verdict(&inspection, "swapped.crt").1, PrivateKeyFile::Found(path("server.key")));
     assert_eq!(verdict(&inspection, "client.crt").1, PrivateKeyFile::Another(path("client.key")));
     assert_eq!(verdict(&inspection, "one.crt").0, Verdict::Trusted(path("ca.crt")));
-    // The same name, another key: as a second run of the old program's `pki init` leaves it.
+    // The issuer has the CA's name but a different key, as after running Go e2d's `pki init` twice.
     assert!(matches!(verdict(&inspection, "stranger.crt").0, Verdict::Refused(_)));
     assert_eq!(verdict(&inspection, "orphan.crt").0, Verdict::AuthorityAbsent);
     assert_eq!((file("peer.key").exposure, file("ca.key").exposure), (Some(Exposure::World), Some(Exposure::Group)));
@@ -161,7 +161,7 @@ fn time_and_version_make_a_verdict() {
     );
 }
 
-/// A certificate may come from anybody.
+/// Certificate fields are untrusted input.
 #[test]
 fn a_terminal_is_not_obeyed() {
     let bench = Bench::new();
@@ -172,7 +172,7 @@ fn a_terminal_is_not_obeyed() {
     assert!(table.contains(r"CN=a\u{1b}[2J") && !table.contains('\u{1b}'), "{table}");
 }
 
-/// A tree that is in order has nothing to mend, and each thing that is not is told once.
+/// Valid files have no problems, and each problem is reported once.
 #[test]
 fn what_is_to_be_mended_is_told() {
     let bench = tree();

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::process::Command;
 
-/// The time of every test that does not say otherwise.
+/// Returns the fixed time that tests use by default.
 pub(crate) fn now() -> Timestamp {
     "2026-11-22T12:00:00Z".parse().unwrap()
 }
@@ -16,7 +16,7 @@ pub(crate) fn days(days: i64) -> SignedDuration {
     SignedDuration::from_hours(24 * days)
 }
 
-/// A folder that goes with the value.
+/// A temporary directory that is deleted on drop.
 pub(crate) struct Bench {
     _guard: tempfile::TempDir,
     pub(crate) folder: Utf8PathBuf,
@@ -48,7 +48,7 @@ impl Bench {
         std::fs::set_permissions(self.path(name), std::fs::Permissions::from_mode(mode)).unwrap();
     }
 
-    /// Runs openssl here; `Err` has all that it said.
+    /// Runs openssl in this directory. On failure, returns its stdout and stderr.
     pub(crate) fn try_openssl(&self, arguments: &str) -> Result<String, String> {
         let arguments = arguments.split(' ').filter(|argument| !argument.is_empty());
         let output = Command::new("openssl").args(arguments).current_dir(&self.folder).output().unwrap();
@@ -60,7 +60,8 @@ impl Bench {
         self.try_openssl(arguments).unwrap_or_else(|said| panic!("openssl {arguments}: {said}"))
     }
 
-    /// Everything in the folder, sorted: names, modes, and what openssl says of certificates but for what differs each time.
+    /// Lists all files in sorted order, with their modes and openssl's description of each certificate. Omits fields
+    /// that differ between runs.
     pub(crate) fn listing(&self) -> String {
         let mut listing = String::new();
         for name in files(&self.folder, "") {
@@ -82,20 +83,20 @@ impl Bench {
         AuthorityFiles { certificate: self.path("ca.crt"), key: self.path("ca.key") }
     }
 
-    /// An authority in `ca.crt` and `ca.key`.
+    /// Creates a CA in `ca.crt` and `ca.key`.
     pub(crate) fn authority(&self, key_type: KeyType) -> Authority {
         Authority::init(&self.authority_files(), &Authority::default_name(), key_type, Existing::Keep, None, now())
             .unwrap()
             .0
     }
 
-    /// Issues leaves into this folder.
+    /// Issues certificates into this directory.
     pub(crate) fn issue(&self, authority: &Authority, wanted: &[Leaf], now: Timestamp) -> issue::Outcome {
         issue::run(&self.folder, wanted, authority, None, now).unwrap()
     }
 }
 
-/// The files in a folder and those below, sorted, with their paths from it.
+/// Returns the sorted relative paths of all files in a directory and its subdirectories.
 fn files(folder: &Utf8Path, prefix: &str) -> Vec<String> {
     let mut found = Vec::new();
     for entry in folder.read_dir_utf8().unwrap().map(Result::unwrap) {
@@ -114,7 +115,7 @@ pub(crate) fn hosts() -> BTreeSet<Host> {
     Host::list("etcd.example.com,10.0.0.1,fd00::1,10.0.0.1").unwrap()
 }
 
-/// The tree of an etcd member, with keys that are made fast.
+/// Returns an etcd member's certificate specifications, with ECDSA keys because they are fast to generate.
 pub(crate) fn leaves() -> Vec<Leaf> {
     leaf::etcd(&hosts(), KeyType::EcdsaP256, Role::Operate)
 }

@@ -20,14 +20,14 @@ fn renewed(states: &[(String, State)]) -> Vec<&str> {
     states.iter().filter(|(_, state)| is_new(state)).map(|(name, _)| name.as_str()).collect()
 }
 
-/// What is due is issued anew and says the same, for the same key: whoever reads the two files one after the other never finds two that do not
-/// belong together. A key that others could read is replaced.
+/// A due certificate is reissued with the same fields and key, so a reader that opens the two files separately never
+/// sees a mismatch. A world-readable key is replaced.
 #[test]
 fn what_is_due_is_renewed_as_it_was() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     bench.issue(&authority, &leaves(), now());
-    // Some servers show the way to their root.
+    // Some server certificate files include the chain to the root.
     bench.put("server.crt", format!("{}{}", bench.text("server.crt"), authority.certificate_pem()));
     bench.mode("peer.key", 0o640);
     bench.mode("client.key", 0o644);
@@ -53,7 +53,7 @@ fn what_is_due_is_renewed_as_it_was() {
     }
 }
 
-/// S13: a clock that jumps by a month on any day of a year finds nothing expired.
+/// S13: on any day of the year, the clock can jump ahead by a month without a certificate expiring.
 #[test]
 fn a_month_may_be_skipped() {
     let bench = Bench::new();
@@ -68,7 +68,7 @@ fn a_month_may_be_skipped() {
     }
 }
 
-/// A certificate of another authority is left alone, though that is called the same.
+/// A certificate from another CA is skipped, even if that CA has the same name.
 #[test]
 fn what_others_issued_is_left_alone() {
     let (bench, stranger) = (Bench::new(), Bench::new());
@@ -85,7 +85,7 @@ fn what_others_issued_is_left_alone() {
     );
     assert_eq!(bench.text("server.key"), stranger.text("server.key"));
 
-    // A short life is no reason to call for somebody before its end is near.
+    // A short-lived certificate is reported as due only in the last tenth of its lifetime.
     let short: Vec<_> = leaves().into_iter().map(|leaf| Leaf { life: days(10), ..leaf }).collect();
     let brief = Bench::new();
     brief.issue(&brief.authority(KeyType::EcdsaP256), &short, now());
@@ -98,7 +98,7 @@ fn what_others_issued_is_left_alone() {
     }
 }
 
-/// What cannot be said again, or opened, is left alone, and what ends without anybody to renew it is told.
+/// A certificate with unsupported fields or an encrypted key is skipped, and is reported as due when it nears expiry.
 #[test]
 fn what_cannot_be_repeated_is_left_alone() {
     let bench = Bench::new();
@@ -127,7 +127,7 @@ fn what_cannot_be_repeated_is_left_alone() {
     assert!(late.iter().any(|(_, state)| matches!(state, State::Left { is_due: true, .. })), "{late:?}");
 }
 
-/// While one authority follows another, both stand in its file, and leaves move over to the one whose key is there.
+/// During a rotation, the bundle has both CAs, and leaves are reissued by the one whose key is installed.
 #[test]
 fn leaves_follow_their_authority_to_its_successor() {
     let bench = Bench::new();

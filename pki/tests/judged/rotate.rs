@@ -20,8 +20,8 @@ fn is_trusted(bench: &Bench, authorities: &str, leaf: &str) -> bool {
     bench.try_openssl(&format!("verify -attime {} -CAfile {authorities} {leaf}", now().as_second())).is_ok()
 }
 
-/// S13: whoever has the last step's trust and whoever has this one's accept each other's certificates, at every step; and a step may be repeated, but
-/// not come too early.
+/// S13: at every step, nodes with the previous bundle and nodes with the new bundle accept each other's certificates.
+/// Each step can be repeated, but is rejected if it is premature.
 #[test]
 fn an_authority_is_followed_by_another() {
     let bench = Bench::new();
@@ -40,7 +40,7 @@ fn an_authority_is_followed_by_another() {
             assert!(matches!(take(&bench, Step::Drop), Err(RotateError::OutOfOrder(_))));
         }
         for name in ["trusted-before.crt", "server-before.crt"] {
-            // They are no pairs of this folder.
+            // These copies have no key file, so renewal ignores them.
             assert!(!bench.path(&name.replace(".crt", ".key")).exists());
         }
         renew_all(&bench);
@@ -57,7 +57,7 @@ fn an_authority_is_followed_by_another() {
     assert!(take(&bench, Step::Trust).unwrap());
 }
 
-/// The secrets of a cluster may come back from a copy between two steps, which has not what lay beside them.
+/// A cluster's secrets may be restored between two steps from a copy that lacks the staged `ca-next` files.
 #[test]
 fn a_copy_goes_on_where_it_was() {
     for last in [Step::Trust, Step::Issue] {
@@ -75,16 +75,15 @@ fn a_copy_goes_on_where_it_was() {
             assert!(take(&bench, Step::Drop).unwrap());
             assert!(!bench.text("ca.crt").contains(former.certificate_pem().trim()));
         } else {
-            // The new authority is lost, and another one takes its place.
+            // The staged CA's key is lost, so another CA is created.
             assert!(take(&bench, Step::Trust).unwrap());
             assert!(take(&bench, Step::Issue).unwrap() && take(&bench, Step::Drop).unwrap());
-            // That one's key may be anywhere.
+            // The abandoned CA is dropped too, because its key could be anywhere.
             assert_eq!(bench.text("ca.crt").matches("BEGIN").count(), 1);
         }
     }
 }
 
-/// An authority whose key is lost is followed all the same.
 #[test]
 fn a_lost_key_is_followed_by_another() {
     let bench = Bench::new();
@@ -100,7 +99,7 @@ fn a_lost_key_is_followed_by_another() {
     assert!(is_trusted(&bench, "ca.crt", "server.crt"));
 }
 
-/// A step that was interrupted between any two of its writes is finished by being repeated.
+/// Repeating a step completes it, whichever two of its writes it was interrupted between.
 #[test]
 fn an_interrupted_step_is_repeated() {
     let bench = Bench::new();
@@ -111,7 +110,7 @@ fn an_interrupted_step_is_repeated() {
     };
     let before = look();
     take(&bench, Step::Trust).unwrap();
-    // The new authority was made, and nobody was told to trust it.
+    // Simulate a crash after staging the new CA but before adding it to the bundle.
     bench.put("ca.crt", before["ca.crt"].as_ref().unwrap());
     let made = look();
     assert!(take(&bench, Step::Trust).unwrap());
@@ -119,7 +118,7 @@ fn an_interrupted_step_is_repeated() {
     take(&bench, Step::Issue).unwrap();
     let moved = look();
     take(&bench, Step::Drop).unwrap();
-    // What lay beside it was not removed, or only in part.
+    // Simulate a crash before or while removing the staged files.
     let dropped = look();
     for left in [&["ca-next.crt", "ca-next.key"][..], &["ca-next.crt"]] {
         for name in left {
@@ -130,7 +129,7 @@ fn an_interrupted_step_is_repeated() {
     }
 }
 
-/// Others that are trusted besides are none of a rotation's affair, and never the one whose key was lost.
+/// Rotation keeps unrelated CAs in the bundle, and never assumes that one of them is the CA whose key was lost.
 #[test]
 fn who_is_trusted_besides_stays() {
     let bench = Bench::new();
@@ -145,7 +144,7 @@ fn who_is_trusted_besides_stays() {
     let left = bench.text("ca.crt");
     assert!(left.contains(&other) && !left.contains(&own) && left.matches("BEGIN").count() == 2, "{left}");
 
-    // A copy between two steps, to which another one was added.
+    // A copy taken between two steps, with an unrelated CA appended to its bundle.
     let later = Bench::new();
     let own = later.authority(KeyType::EcdsaP256).certificate_pem();
     take(&later, Step::Trust).unwrap();
@@ -159,7 +158,7 @@ fn who_is_trusted_besides_stays() {
     std::fs::remove_file(later.path("ca.key")).unwrap();
     assert!(matches!(take(&later, Step::Trust), Err(RotateError::OutOfOrder(_))));
 
-    // One without a common name is not its own successor.
+    // A CA without a common name is not mistaken for its own successor.
     let nameless = Bench::new();
     nameless.openssl("ecparam -name prime256v1 -genkey -noout -out ca.key");
     nameless.openssl("req -x509 -new -key ca.key -subj /O=Acme -days 3650 -out ca.crt");

@@ -10,7 +10,7 @@ use e2d_pki::{
 use std::fmt::{Debug, Display};
 use std::sync::Arc;
 
-/// Everything that was shown, and what must not be in it.
+/// Collects formatted output, and the secrets that must not appear in it.
 #[derive(Default)]
 struct Shown {
     texts: Vec<String>,
@@ -31,7 +31,8 @@ impl Shown {
         self.texts.push(value.to_string());
     }
 
-    /// The lines of a PEM key; and any bytes as Rust would print them, as hex, and as text.
+    /// Registers a secret in each form that could leak: its lines of text, such as PEM, and its 8-byte chunks in
+    /// `Debug` and hex format.
     fn secret(&mut self, bytes: &[u8]) {
         let text = String::from_utf8_lossy(bytes);
         self.secrets
@@ -100,7 +101,7 @@ fn nothing_secret_is_ever_shown() {
         shown.display(&inspect::table(&inspection, now()));
         shown.display(&inspect::json(&inspection));
 
-        // Keys where something else is wanted, damaged keys, keys of others.
+        // Error paths: a key given where something else is expected, and malformed keys.
         let key = bench.text("server.key");
         let swapped = IdentityFiles { certificate: bench.path("server.key"), ..files.clone() };
         shown.error(&Identity::load(&swapped, now()).unwrap_err());

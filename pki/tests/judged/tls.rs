@@ -24,7 +24,7 @@ fn clock(at: Timestamp) -> Arc<Clock> {
     Arc::new(Clock(at))
 }
 
-/// A folder with an authority and the leaves of a test: those of etcd, a reader, and a pure server.
+/// Creates a CA, the etcd certificates, a client with the read role, and a server-only certificate.
 fn tree() -> Bench {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
@@ -49,7 +49,7 @@ fn live(bench: &Bench, stem: &str) -> Arc<Live> {
     Live::new(Identity::load(&files(bench, stem), now()).unwrap())
 }
 
-/// Both ends of an established connection.
+/// The client and server ends of an in-memory TLS connection.
 #[derive(Debug)]
 struct Both {
     client: ClientConnection,
@@ -65,7 +65,7 @@ impl Both {
         }
     }
 
-    /// Carries bytes until nobody has more to say. The error names the end that gave up first.
+    /// Transfers bytes until neither end has more to send. An error names the end that failed first.
     fn talk(&mut self) -> Result<(), String> {
         while self.client.wants_write() || self.server.wants_write() {
             let mut wire = Vec::new();
@@ -123,7 +123,7 @@ fn who_is_let_in_and_in_which_role() {
         ("peer", "server", Ok(Role::None)),
         ("server", "peer", Ok(Role::None)),
         ("client", "web", Ok(Role::Operate)),
-        // A client's leaf as a server's, and the other way round.
+        // A client certificate used as a server certificate, and vice versa.
         (
             "client",
             "client",
@@ -159,7 +159,7 @@ fn another_authority_is_refused_by_both_ends() {
     assert_eq!(stranger, "server: invalid peer certificate: BadSignature");
     let impostor = handshake(&with(&ours, "client", &ours), &with(&theirs, "server", &ours), now()).unwrap_err();
     assert_eq!(impostor, "client: invalid peer certificate: BadSignature");
-    // While one authority follows another, both are trusted.
+    // During a CA rotation, both CAs are trusted.
     let mut both = files(&ours, "server");
     both.authorities.push(theirs.path("ca.crt"));
     let server = Live::new(Identity::load(&both, now()).unwrap());
@@ -216,13 +216,13 @@ fn a_client_without_a_certificate_and_a_server_of_another_name_are_refused() {
     }
 }
 
-/// Between the client's proof that the key is its own and the end of the handshake, rustls already
-/// shows the certificate; the role must not follow from it.
+/// rustls exposes the peer certificate after the client has proved possession of its key, but before the handshake
+/// completes. The certificate must not grant a role yet.
 #[test]
 fn there_is_no_role_before_the_handshake_is_done() {
     let bench = tree();
     let mut client = client_config(&live(&bench, "client"), clock(now())).unwrap();
-    // So small that no record holds both the end of that proof and all of the last message.
+    // Small enough that no TLS record holds both the end of `CertificateVerify` and all of `Finished`.
     client.max_fragment_size = Some(32);
     let server = Arc::new(server_config(&live(&bench, "server"), clock(now())).unwrap());
     let mut both = Both::start(&Arc::new(client), &server, "localhost");
@@ -261,7 +261,8 @@ fn tls_1_3_is_preferred_and_1_2_is_spoken() {
     let client = client_config(&live(&bench, "client"), clock(now())).unwrap();
     let both = connect(&Arc::new(client.clone()), &server, "localhost").unwrap();
     assert_eq!(both.server.protocol_version(), Some(rustls::ProtocolVersion::TLSv1_3));
-    // rustls cannot narrow a finished configuration, so this client is built by hand, like etcd's of old.
+    // rustls cannot restrict the versions of a finished configuration, so build a TLS 1.2 client, like old etcd's, from
+    // scratch.
     let identity = files(&bench, "client");
     let pem = |path: &camino::Utf8Path| std::fs::read(path).unwrap();
     let chain: Vec<_> =
@@ -296,7 +297,7 @@ fn certificates_are_swapped_without_a_restart_or_a_broken_connection() {
     let authority = e2d_pki::Authority::load(&bench.authority_files()).unwrap();
     let later = now() + days(300);
     assert_eq!(bench.issue(&authority, &leaves(), later).done.len(), 3);
-    // On an error what was in use stays in use.
+    // A failed reload keeps the current identity.
     server_live.reload(&IdentityFiles { key: bench.path("no.key"), ..files(&bench, "server") }, later).unwrap_err();
     assert_eq!(shown(&connect(&client, &server, "localhost").unwrap()), before);
 
@@ -316,7 +317,7 @@ fn certificates_are_swapped_without_a_restart_or_a_broken_connection() {
     assert_eq!(first.say("still here"), "still here");
 }
 
-/// A resumed session would not be verified again; so there is none, whatever the client wants.
+/// A resumed session would skip verification, so the server refuses resumption even if the client offers it.
 #[test]
 fn trust_that_is_withdrawn_ends_with_the_next_connection() {
     let (ours, theirs) = (tree(), tree());
@@ -348,7 +349,7 @@ fn throw_away_certificates_serve_one_connection_of_both_kinds() {
     assert_eq!(Role::of_peer(&both.server), Role::None);
     handshake(&gated, &gated, now() + days(8)).unwrap_err();
     bench.openssl(&format!("verify -x509_strict -attime {} -CAfile ca.crt gated.crt", now().as_second()));
-    // Another one has nothing to do with it.
+    // A certificate from another throwaway CA is rejected.
     let other = Bench::new();
     let stranger = e2d_pki::Throwaway::make(now()).unwrap();
     other.put("ca.crt", &stranger.authority);

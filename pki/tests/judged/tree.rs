@@ -7,15 +7,15 @@ use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 
-/// What happens to a folder, with a stranger's tree at hand.
+/// Corrupts the first directory. The second has certificates from an unrelated CA.
 type Damage = fn(&Bench, &Bench);
 
 fn reasons(outcome: &issue::Outcome) -> Vec<String> {
     outcome.done.iter().map(ToString::to_string).collect()
 }
 
-/// Names, subjects, hosts, usages, modes; keys, serial numbers and fingerprints are masked by leaving
-/// them out.
+/// Compares file names, modes, subjects, SANs and usages. The listing omits keys, serial numbers and fingerprints,
+/// which are random.
 #[test]
 fn the_golden_tree() {
     let bench = Bench::new();
@@ -55,7 +55,7 @@ fn openssl_accepts_each_leaf_for_its_uses_and_no_other() {
         }
         verify(now(), "-verify_hostname example.com server.crt").unwrap_err();
         verify(now(), "-verify_ip 10.0.0.2 server.crt").unwrap_err();
-        // The clock: an hour of grace before, and a year after. openssl does not count the last second.
+        // Certificates are valid from an hour before issuance until a year after it. openssl excludes the last second.
         let hour = SignedDuration::from_hours(1);
         let second = SignedDuration::from_secs(1);
         verify(now() - hour, "client.crt").unwrap();
@@ -148,7 +148,7 @@ fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
     ];
     for (expected, wanted, damage, later) in cases {
         let bench = Bench::new();
-        // Of an age that leaves room to go back in time.
+        // Create the CA in the past, so that it is still valid when a case moves the clock back.
         let files = bench.authority_files();
         let born = now() - days(30);
         let authority =
@@ -167,7 +167,7 @@ fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
     }
 }
 
-/// X.509 version 1, as the old system's scripts made every client certificate.
+/// The Pulumi module's scripts issued every client certificate as X.509 version 1.
 #[test]
 fn a_version_1_certificate_is_replaced() {
     let bench = Bench::new();
@@ -206,7 +206,7 @@ fn a_leaf_never_outlives_its_authority() {
     assert!(
         outcome.done.iter().all(|action| matches!(action, Action::Issue { validity, .. } if validity.not_after == end))
     );
-    // It could only get the same end again, so it is not issued again and again.
+    // Renewal could not extend the expiry, so the certificates are not reissued on every run.
     let last_day = bench.issue(&authority, &leaves(), end - days(1));
     assert_eq!(last_day.done, []);
     assert!(last_day.plan.report.iter().all(|(_, verdict)| *verdict == Verdict::AuthorityEnds(end)));
