@@ -43,7 +43,8 @@ impl Owners for CurrentUser {
 }
 
 impl Join<'_> {
-    /// Appends each change to `changes`, so that they are also known after a failure.
+    /// Configures the worker. Appends each change to `changes`, so that the caller can also report them after a
+    /// failure.
     pub(crate) async fn run(&self, changes: &mut Vec<Change>) -> Result<()> {
         self.check_machine()?;
         let is_live = self.root == "/" && !self.is_dry_run;

@@ -146,7 +146,7 @@ mod tests {
         assert_eq!(config.clusters[0].cluster.as_ref().unwrap().tls_server_name.as_deref(), Some("kubernetes"));
     }
 
-    /// S22.
+    /// S22: merging replaces only the entries with the same name, and rejects a file that is not a kubeconfig.
     #[test]
     fn others_stay_in_a_kubeconfig() {
         let both = merge(&format!("{}preferences: {{colors: true}}\n", of("other", "precious")), &of("own", "1"));

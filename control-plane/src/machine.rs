@@ -6,36 +6,34 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
-/// One machine.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Machine {
-    /// The name of its Node, and its host name.
+    /// The Node name, which is also the hostname.
     pub node: String,
-    /// The address that all others reach it by.
+    /// The address at which other machines reach this one.
     pub address: IpAddr,
-    /// The zone that it is in.
+    /// The availability zone.
     pub zone: String,
-    /// The region that its zone is in.
     pub region: String,
-    /// What the cloud calls it, and what it is; `None` where there is no cloud.
+    /// The EC2 instance; `None` outside AWS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub instance: Option<Instance>,
-    /// More labels of its Node, from what the cloud calls it.
+    /// Additional Node labels, from the instance's tags.
     #[serde(skip)]
     pub labels: BTreeMap<String, String>,
 }
 
-/// What Nodes of controllers are called, before their instance.
+/// The prefix of controllers' Node names, which end with the instance ID.
 const STACK: &str = "k8s-controllers";
 
 impl Machine {
-    /// A machine in AWS. Of its tags, `thunder:service` and the like become labels such as `thunder/service`.
+    /// Converts an EC2 identity. Tags such as `thunder:service` become labels such as `thunder/service`.
     #[must_use]
     pub fn of(identity: Identity, tag_namespace: &str, tag_separator: &str) -> Self {
         let label = |(name, value): (&String, &String)| {
             let name = name.strip_prefix(tag_namespace)?.strip_prefix(tag_separator)?;
-            // A kubelet would not start with others.
+            // The kubelet refuses to start with an invalid label.
             [name, value.as_str()].into_iter().all(is_part).then(|| (format!("{tag_namespace}/{name}"), value.clone()))
         };
         Self {
@@ -54,7 +52,7 @@ pub(crate) fn is_controller_name(node: &str) -> bool {
     node.strip_prefix(STACK).is_some_and(|rest| rest.starts_with('-'))
 }
 
-/// Whether a text may be the name or the value of a label (Kubernetes: `IsValidLabelValue`).
+/// Whether `text` is a valid label name or non-empty label value (Kubernetes: `IsValidLabelValue`).
 pub(crate) fn is_part(text: &str) -> bool {
     let inner = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
     let is_end = |byte: Option<&u8>| byte.is_some_and(u8::is_ascii_alphanumeric);
@@ -67,12 +65,12 @@ pub(crate) fn is_label_key(key: &str) -> bool {
     key.split_once('/').map_or_else(|| is_part(key), |(prefix, name)| is_domain(prefix) && is_part(name))
 }
 
-/// What the cloud knows of a machine.
+/// An EC2 instance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Instance {
-    /// Its identifier, such as `i-0abc`.
+    /// The instance ID, such as `i-0abc`.
     pub id: String,
-    /// Its kind, such as `t3.xlarge`.
+    /// The instance type, such as `t3.xlarge`.
     pub kind: String,
 }

@@ -18,7 +18,7 @@ use std::path::PathBuf;
 /// The minor version of Debian 12's glibc.
 const STOCK_GLIBC: u32 = 36;
 
-/// A tar archive that has been measured but not yet written.
+/// A tar archive whose size and checksum are known, but that has not been written yet.
 #[derive(Clone, Debug)]
 pub(crate) struct Package {
     pub(crate) sha256: String,
@@ -34,7 +34,7 @@ struct Binary {
 }
 
 impl Package {
-    /// Takes the binaries from `directory`, or else this binary, and the `e2d` next to it or in `PATH`.
+    /// Takes both binaries from `directory`. Without one, uses this binary and the `e2d` next to it or in `PATH`.
     pub(crate) fn assemble(directory: Option<&Utf8Path>, architecture: Architecture) -> Result<Self, Failure> {
         let find = |name| Binary::inspect(name, locate(name, directory)?, architecture);
         let binaries = [find("control-plane")?, find("e2d")?];

@@ -62,7 +62,8 @@ pub(crate) async fn follow_seeds(pool: Pool, seeds: Vec<Seed>) {
     }
 }
 
-/// A member never replies to a packet under another key, but it accepts TCP connections from anyone.
+/// Explains why no seed is a pool member. A member accepts any TCP connection but ignores gossip with the wrong key, so
+/// a successful connection suggests a key mismatch.
 async fn diagnose(pool: &Pool, seeds: &[Resolved], addresses: &[SocketAddr]) -> Option<Problem> {
     let connections = join_all(addresses.iter().map(|address| timeout(POLL, TcpStream::connect(*address)))).await;
     let mut causes: Vec<String> = seeds.iter().filter_map(|seed| seed.error.clone()).collect();

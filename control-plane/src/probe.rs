@@ -11,10 +11,10 @@ use std::time::Duration;
 use tokio::net::UnixStream;
 use tokio::process::Command;
 
-/// How long a program may take to answer.
+/// How long a component may take to answer a probe.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Whether a program on this machine answers that it is ready. `authority` vouches for those that speak TLS.
+/// Probes a component on this machine. `authority` is the CA file for an HTTPS probe.
 pub async fn is_ready(ready: &Ready, authority: &Utf8Path) -> bool {
     match ready {
         Ready::Http { port, path } => answers(&format!("http://127.0.0.1:{port}"), path, authority).await,

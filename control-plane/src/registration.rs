@@ -43,7 +43,6 @@ pub enum RegistrationError {
     Api {
         /// The object's kind and name.
         object: String,
-        /// The client's error.
         source: Box<kube::Error>,
     },
     /// There is no such Node yet.
@@ -52,7 +51,6 @@ pub enum RegistrationError {
 }
 
 impl RegistrationError {
-    /// Returns the reason code.
     #[must_use]
     pub fn code(&self) -> Code {
         match self {

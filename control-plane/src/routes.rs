@@ -62,7 +62,8 @@ impl Failover {
         }
     }
 
-    /// A table that fails does not hold up the others.
+    /// Reads the route tables and claims those that this controller should serve. A failure on one table does not block
+    /// the others.
     async fn reconcile(
         &self,
         tables: &mut BTreeMap<String, Table>,

@@ -35,7 +35,6 @@ pub enum UnitError {
     Refused {
         /// The systemctl command.
         verb: &'static str,
-        /// The unit.
         name: &'static str,
         /// The command's standard error.
         said: String,
@@ -46,7 +45,6 @@ pub enum UnitError {
     /// The component has failed or keeps exiting.
     #[error("{name} has failed or is crash-looping (see `journalctl --unit {name}`): {said}")]
     Hopeless {
-        /// The unit.
         name: &'static str,
         /// How it exited, and the cause from its journal.
         said: String,
@@ -65,7 +63,6 @@ pub enum UnitError {
 }
 
 impl UnitError {
-    /// Returns the reason code.
     #[must_use]
     pub fn code(&self) -> Code {
         match self {
@@ -144,11 +141,7 @@ fn is_binary_deleted(pid: u32) -> bool {
     binary.as_os_str().as_encoded_bytes().ends_with(DELETED.as_bytes())
 }
 
-/// Lists the children of all threads of a process.
-///
-/// # Errors
-///
-/// The process or one of its threads has exited.
+/// Lists the children of all threads of a process. Fails if the process or one of its threads has exited.
 pub fn children(pid: u32) -> io::Result<Vec<u32>> {
     let mut found = Vec::new();
     for thread in fs_err::read_dir(format!("/proc/{pid}/task"))? {

@@ -14,7 +14,8 @@ use tokio::process::Command;
 
 /// In the unit's runtime directory, which systemd removes if this process exits.
 pub(crate) const SERVING_FILE: &str = "/run/kube-drain/serving";
-/// Includes boot, which would start the others again. They release their Leases during the API server's shutdown delay.
+/// The units to stop. Includes boot, which would otherwise restart the others. The components release their Leases
+/// during the API server's shutdown delay.
 const UNITS: [&str; 6] = [
     "control-plane-boot",
     "kube-route-failover",
@@ -54,7 +55,8 @@ async fn wait_for_notice() {
     }
 }
 
-/// Without etcd, as after a pause, the components cannot finish their requests and would hang for minutes.
+/// Stops the units, and kills them if etcd is down or the stop times out. Without etcd, as after a pause, the
+/// components cannot finish their requests and would hang for minutes.
 async fn stop_units() -> Result<()> {
     let cause = tokio::select! {
         outcome = systemctl(&["stop"]) => return outcome,

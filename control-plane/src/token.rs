@@ -31,7 +31,7 @@ impl Token {
         Ok(Self(text))
     }
 
-    /// Ignores surrounding whitespace.
+    /// Parses a token, ignoring surrounding whitespace.
     pub(crate) fn parse(text: &str) -> Option<Self> {
         let (id, secret) = text.trim().split_once('.')?;
         let is_valid = |part: &str, length| part.len() == length && part.bytes().all(is_allowed);

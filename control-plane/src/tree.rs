@@ -21,44 +21,43 @@ pub const FOLDER: &str = "etc/kubernetes";
 /// Who may read a file besides root.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Private {
-    /// Everybody.
+    /// World-readable.
     No,
-    /// One program, whose file it is.
+    /// Readable only by this component's user, which owns the file.
     To(Program),
-    /// Root alone.
+    /// Readable only by root.
     ToRoot,
 }
 
-/// One file as it should be.
+/// The desired state of one file.
 #[derive(Clone, PartialEq, Eq)]
 pub struct File {
-    /// Where it lies, under the root.
+    /// The path, relative to the root.
     pub path: Utf8PathBuf,
-    /// What it holds. It may be secret.
+    /// The content, which may be secret.
     pub text: Zeroizing<String>,
-    /// Who may read it.
+    /// Who may read the file.
     pub private: Private,
 }
 
-/// In what a file is not as it should be.
+/// How a file on disk differs from its desired state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Difference {
-    /// There is none.
     Missing,
-    /// It holds something else.
+    /// The content differs.
     Text,
-    /// Others may read it, or its reader may not.
+    /// The owner or mode is wrong, or a parent directory is not world-readable.
     Access,
 }
 
-/// Whose files are: numbers of users, where the files are for programs of several users.
+/// Maps each component to the UID and GID that own its files.
 pub trait Owners {
-    /// The owner of a program's files. `None`: whoever writes them.
+    /// Returns the owner of a component's files. `None` leaves them owned by the user who writes them.
     fn of(&self, program: Program) -> Option<Owner>;
 }
 
 impl File {
-    /// A file that everybody may read.
+    /// Creates a world-readable file.
     pub(crate) fn public(path: impl Into<Utf8PathBuf>, text: String) -> Self {
         Self { path: path.into(), text: Zeroizing::new(text), private: Private::No }
     }
@@ -95,7 +94,7 @@ pub fn diff(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<Opt
     }
 }
 
-/// Writes the file under `root`, and the folders that it is in.
+/// Writes the file under `root`, and creates its parent directories.
 pub fn apply(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<()> {
     let path = root.join(&file.path);
     if let Some(folder) = path.parent() {
@@ -107,7 +106,8 @@ pub fn apply(root: &Utf8Path, file: &File, owners: &dyn Owners) -> io::Result<()
     e2d_pki::write_file(&path, file.text.as_bytes(), file.mode(), file.owner(owners))
 }
 
-/// The folders of our own that a file is in. Programs of several users look into them, whatever the umask was when they were made.
+/// Lists a file's parent directories, up to `etc/kubernetes`. Components run as different users, so these must be
+/// world-readable regardless of the umask at their creation.
 fn folders(root: &Utf8Path, file: &File) -> impl Iterator<Item = Utf8PathBuf> {
     let own = root.join(FOLDER);
     let path = root.join(&file.path);
@@ -120,7 +120,7 @@ fn is_open(folder: &Utf8Path) -> bool {
     std::fs::metadata(folder).is_ok_and(|metadata| metadata.mode() & 0o755 == 0o755)
 }
 
-/// Names it, and tells nothing of what it holds.
+/// Omits the content, which may be secret.
 impl fmt::Debug for File {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { path, text, private } = self;

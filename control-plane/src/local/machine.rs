@@ -20,24 +20,23 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// How often programs are looked after.
+/// How often the components are checked, and restarted if necessary.
 const TICK: Duration = Duration::from_millis(200);
-/// How long programs may take to stop in order.
+/// How long a graceful stop may take before the components are killed.
 const STOP_WITHIN: Duration = Duration::from_secs(90);
 
-/// One controller.
 pub(super) struct Machine {
     pub(super) number: u8,
     pub(super) place: Place,
     pub(super) controller: Controller,
-    /// The binary of each program.
+    /// The name and path of each component's binary.
     pub(super) programs: Vec<(&'static str, Utf8PathBuf)>,
-    /// `PATH` of all of them, by which e2d finds etcd.
+    /// The `PATH` of every component. e2d finds etcd through it.
     pub(super) path: String,
     pub(super) serving: Serving,
 }
 
-/// Everything belongs to whoever runs this.
+/// Leaves all files owned by the user who runs the supervisor.
 struct Everybody;
 
 impl Owners for Everybody {
@@ -46,7 +45,7 @@ impl Owners for Everybody {
     }
 }
 
-/// What runs on its disk.
+/// The controller's runtime state, which is reset when it stops or is killed.
 #[derive(Default)]
 struct Running {
     units: Vec<Unit>,
@@ -57,7 +56,7 @@ struct Running {
 }
 
 impl Machine {
-    /// Keeps it as it is wanted, for ever.
+    /// Converges the controller to the desired state and publishes its status. Never returns.
     pub(super) async fn tend(self, order: watch::Receiver<Order>, pictures: watch::Sender<ControllerPicture>) {
         let mut running = Running::default();
         loop {
@@ -79,7 +78,8 @@ impl Machine {
 
     async fn keep_up(&self, running: &mut Running) -> Result<()> {
         if self.place.death(self.number).exists() {
-            // Another machine comes when everybody was told of this one's end.
+            // The supervisor removes the kill request once it sees that the controller is gone. The replacement then
+            // boots.
             return self.die(running).await;
         }
         if running.units.is_empty() {
@@ -136,7 +136,7 @@ impl Machine {
             let (_, program) = self.programs.iter().find(|(name, _)| *name == service.binary)?;
             service.environment.insert("PATH".into(), self.path.clone());
             if service.program == Program::E2d {
-                // Whoever starts a paused control plane wants it to go on.
+                // Starting a paused local control plane always resumes it.
                 service.environment.insert("E2D_RESUME".into(), "true".into());
             }
             let log = self.place.log(self.number, service.name);
@@ -145,7 +145,7 @@ impl Machine {
         services.collect()
     }
 
-    /// The machine is lost, with its disk.
+    /// Simulates an instance termination: kills all components and deletes the disk.
     async fn die(&self, running: &mut Running) -> Result<()> {
         for unit in &running.units {
             unit.kill();
@@ -157,7 +157,7 @@ impl Machine {
         self.lose_disk()
     }
 
-    /// Ends its programs. Only e2d has something to do before: what the store has not got yet is written there.
+    /// Stops all components. Only e2d gets a graceful stop, so that it can write its last changes to the backup store.
     async fn end(&self, running: &mut Running) {
         for unit in &running.units {
             if unit.program() == Program::E2d { unit.stop() } else { unit.kill() }

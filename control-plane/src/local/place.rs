@@ -8,79 +8,73 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use std::net::IpAddr;
 
-/// The folder.
+/// The state directory of a local control plane.
 #[derive(Clone, Debug)]
 pub struct Place(pub Utf8PathBuf);
 
-/// What `up` was told.
+/// The options of `local up`, saved for later commands.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setting {
-    /// How many controllers: 1 or 3.
+    /// The number of controllers: 1 or 3.
     pub controllers: u8,
-    /// The port on loopback that clients find the API at.
+    /// The loopback port of the Kubernetes API.
     pub port: u16,
-    /// Folders of programs, the first that has one counts; after them `PATH`.
+    /// Directories to search for binaries, in order and before `PATH`.
     pub programs: Vec<Utf8PathBuf>,
     /// The cluster file; without one the cluster is called `local`.
     pub file: Option<Utf8PathBuf>,
 }
 
-/// What is wanted of it now.
+/// The desired state, which commands write and the supervisor reads.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Order {
     /// All controllers run.
     Up,
-    /// Nothing runs, and the disks are kept.
+    /// All controllers are stopped, and their disks are kept.
     Off,
-    /// There are no machines and no disks; backups and secrets are kept.
+    /// All controllers are stopped, and their disks are deleted. Backups and secrets are kept.
     Gone,
 }
 
-/// How it is.
+/// The status that the supervisor publishes.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Picture {
-    /// Its controllers.
     pub controllers: Vec<ControllerPicture>,
 }
 
-/// How one controller is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ControllerPicture {
-    /// Its number, from 1.
+    /// The controller's number, starting at 1.
     pub number: u8,
-    /// Its address.
     pub address: IpAddr,
-    /// What keeps it from booting.
+    /// The error that prevents the controller from booting or stopping.
     pub trouble: Option<String>,
-    /// Whether the cluster knows what its programs may do.
+    /// Whether boot has applied the components' RBAC objects.
     pub has_rights: bool,
-    /// Its programs.
+    /// The controller's components. Empty while it is stopped.
     pub programs: Vec<ProgramPicture>,
 }
 
-/// How one program is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProgramPicture {
-    /// Its name.
     pub name: String,
-    /// Its process, while it runs.
+    /// `None` unless the component is running.
     pub pid: Option<u32>,
-    /// Whether it says that it is ready.
+    /// Whether its readiness probe passes.
     pub is_ready: bool,
-    /// How often it was started again.
     pub restarts: u32,
 }
 
 impl Picture {
-    /// Its programs, each with the number of its controller.
+    /// Iterates over all components, each with the number of its controller.
     pub fn programs(&self) -> impl Iterator<Item = (u8, &ProgramPicture)> {
         self.controllers
             .iter()
             .flat_map(|controller| controller.programs.iter().map(|program| (controller.number, program)))
     }
 
-    /// Whether every program of every controller is ready.
+    /// Whether every controller has applied RBAC and all of its components are ready.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         let is_ready = |controller: &ControllerPicture| {
@@ -93,65 +87,63 @@ impl Picture {
 }
 
 impl Place {
-    /// Where the cluster's secrets are.
+    /// The directory of the cluster's secret store.
     #[must_use]
     pub fn vault(&self) -> Utf8PathBuf {
         self.0.join("vault")
     }
 
-    /// Where its backups are.
+    /// The directory of the backup store.
     #[must_use]
     pub fn backups(&self) -> Utf8PathBuf {
         self.0.join("backups")
     }
 
-    /// Where the disks of all controllers are.
+    /// The directory that holds the disks of all controllers.
     #[must_use]
     pub fn disks(&self) -> Utf8PathBuf {
         self.0.join("disks")
     }
 
-    /// Whether there is one.
+    /// Whether any controller has a disk.
     #[must_use]
     pub fn has_disks(&self) -> bool {
         self.disks().read_dir().is_ok_and(|mut disks| disks.next().is_some())
     }
 
-    /// The root of a controller: its disk.
+    /// The directory that is a controller's root file system.
     #[must_use]
     pub fn disk(&self, number: u8) -> Utf8PathBuf {
         self.disks().join(number.to_string())
     }
 
-    /// What a program of a controller says.
+    /// The log file of one component of a controller.
     #[must_use]
     pub fn log(&self, number: u8, program: &str) -> Utf8PathBuf {
         self.0.join("logs").join(format!("{number}-{program}.log"))
     }
 
-    /// Held by the supervisor for as long as it runs.
+    /// The file that the supervisor keeps locked while it runs.
     #[must_use]
     pub fn lock(&self) -> Utf8PathBuf {
         self.0.join("lock")
     }
 
-    /// Makes a client of the API an administrator.
+    /// The admin kubeconfig.
     #[must_use]
     pub fn kubeconfig(&self) -> Utf8PathBuf {
         self.0.join("kubeconfig")
     }
 
-    /// There while a controller is to die.
+    /// A marker file that asks the supervisor to kill a controller. The supervisor removes it afterwards.
     #[must_use]
     pub fn death(&self, number: u8) -> Utf8PathBuf {
         self.0.join(format!("kill-{number}"))
     }
 
-    /// What `up` was told: whatever has it is the folder of a control plane, and of nothing else.
+    /// Reads the saved options.
     ///
-    /// # Errors
-    ///
-    /// There is none, or it cannot be read.
+    /// Their file marks a directory as a state directory, so commands call this before they change or delete anything.
     pub fn setting(&self) -> anyhow::Result<Setting> {
         self.read(SETTING)?.with_context(|| {
             let message = format!("no local control plane in {}; create one with `control-plane local up`", self.0);
@@ -159,7 +151,7 @@ impl Place {
         })
     }
 
-    /// Reads one of the small files. `None`: there is none.
+    /// Reads a JSON state file. Returns `None` if it does not exist.
     pub fn read<T: DeserializeOwned>(&self, name: &str) -> io::Result<Option<T>> {
         match fs_err::read(self.0.join(name)) {
             Ok(bytes) => Ok(Some(serde_json::from_slice(&bytes)?)),
@@ -168,15 +160,15 @@ impl Place {
         }
     }
 
-    /// Writes one of the small files.
+    /// Writes a JSON state file atomically.
     pub fn write<T: Serialize>(&self, name: &str, content: &T) -> io::Result<()> {
         e2d_pki::write_file(&self.0.join(name), &serde_json::to_vec_pretty(content)?, 0o600, None)
     }
 }
 
-/// The file of what `up` was told.
+/// The file that holds the options of `local up`.
 pub const SETTING: &str = "setting.json";
-/// The file of what is wanted.
+/// The file that holds the desired state.
 pub const ORDER: &str = "order.json";
-/// The file of how it is.
+/// The file that holds the supervisor's status.
 pub const PICTURE: &str = "picture.json";

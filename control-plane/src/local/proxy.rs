@@ -66,7 +66,7 @@ async fn forward(mut client: TcpStream, mut servers: Vec<SocketAddr>, sequence: 
     servers.rotate_left(first);
     for address in servers {
         if let Ok(Ok(mut server)) = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await {
-            // A reset by either side is a normal end.
+            // A reset by either side is a normal way to close the connection.
             let _ = copy_bidirectional(&mut client, &mut server).await;
             return;
         }

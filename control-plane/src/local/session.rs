@@ -3,7 +3,7 @@
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::{Pid, getsid};
 
-/// The processes of the sessions that these lead.
+/// Lists the PIDs of all processes in the sessions with these leaders.
 pub(crate) fn processes(leaders: &[u32]) -> Vec<u32> {
     let Ok(entries) = fs_err::read_dir("/proc") else { return Vec::new() };
     let pids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse::<u32>().ok());
@@ -12,10 +12,10 @@ pub(crate) fn processes(leaders: &[u32]) -> Vec<u32> {
     pids.filter(is_of_them).collect()
 }
 
-/// Sends a signal to all of them.
+/// Sends a signal to all processes in the sessions with these leaders.
 pub(super) fn signal(leaders: &[u32], signal: Signal) {
     for pid in processes(leaders) {
-        // It may have ended by itself since.
+        // The process may have exited since it was listed.
         let _ = kill(own(pid), signal);
     }
 }

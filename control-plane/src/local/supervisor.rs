@@ -24,11 +24,9 @@ const TICK: Duration = Duration::from_millis(200);
 /// The port of the API server on each controller.
 const API_PORT: u16 = 6443;
 
-/// Supervises the control plane in `place` until it is stopped.
+/// Supervises the control plane in a state directory until it is stopped.
 ///
-/// # Errors
-///
-/// Another supervisor is running, a binary is missing, or network setup failed.
+/// Fails if another supervisor is running, a binary is missing, or the network cannot be set up.
 pub fn run(place: &Place) -> Result<()> {
     let lock = fs_err::File::create(place.lock())?;
     if lock.file().try_lock().is_err() {

@@ -13,12 +13,12 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::process::{Child, Command};
 
-/// What its unit file waits before it starts it again.
+/// The delay before a restart, as in the component's systemd unit.
 const RESTART_AFTER: Duration = Duration::from_secs(1);
-/// How long a program that was ready is taken to be.
+/// How long a successful readiness probe stays valid.
 const READY_FOR: Duration = Duration::from_secs(1);
 
-/// One program.
+/// One supervised component.
 pub(super) struct Unit {
     service: Service,
     program: Utf8PathBuf,
@@ -26,16 +26,17 @@ pub(super) struct Unit {
     authority: Utf8PathBuf,
     child: Option<Child>,
     ended: Option<Instant>,
-    /// When it said so last, if it is ready.
+    /// The time of the last readiness probe, if it succeeded.
     ready: Option<Instant>,
     was_ready: bool,
     restarts: u32,
-    /// Of every start that left something running: that belongs to the next.
+    /// The leaders of all sessions that may still have processes. What an earlier run left behind, such as etcd after a
+    /// crash of e2d, is stopped together with the current run.
     sessions: Vec<u32>,
 }
 
 impl Unit {
-    /// `program` runs it, `log` gets what it says, and `authority` vouches for where it tells whether it is ready.
+    /// Creates a stopped unit. Its output goes to `log`, and `authority` is the CA file for an HTTPS readiness probe.
     pub(super) fn new(service: Service, program: Utf8PathBuf, log: Utf8PathBuf, authority: Utf8PathBuf) -> Self {
         let (child, ended, sessions) = (None, None, Vec::new());
         Self { service, program, log, authority, child, ended, ready: None, was_ready: false, restarts: 0, sessions }
@@ -53,7 +54,7 @@ impl Unit {
         self.ready.is_some()
     }
 
-    /// Whether it was ready once: then what comes after it may start.
+    /// Whether the component has ever been ready, which allows the next one to start.
     pub(super) fn was_ready(&self) -> bool {
         self.was_ready
     }
@@ -63,7 +64,7 @@ impl Unit {
         ProgramPicture { name: self.name().into(), pid, is_ready: self.is_ready(), restarts: self.restarts }
     }
 
-    /// Starts it if it does not run and its pause is over; else asks it whether it is ready.
+    /// Probes the component if it is running. Otherwise starts it, once the restart delay has passed.
     pub(super) async fn tend(&mut self) -> io::Result<()> {
         if let Some(child) = &mut self.child {
             let Some(status) = child.try_wait()? else {
@@ -88,38 +89,38 @@ impl Unit {
 
     fn start(&mut self) -> io::Result<()> {
         let log = fs_err::OpenOptions::new().create(true).append(true).open(&self.log)?.into_parts().0;
-        // It ends when this process dies: e2d in order, and the others at once, since without etcd they take long. And it has a session of its own, by
-        // which everything that it starts is found again.
+        // When the supervisor dies, e2d stops gracefully. The other components are killed, because they are slow to
+        // stop without etcd. Each gets its own session, which identifies all of its descendants.
         let signal = if self.service.program == Program::E2d { "TERM" } else { "KILL" };
         let child = Command::new("setpriv")
             .args(["--pdeathsig", signal, "setsid"])
             .arg(&self.program)
             .args(&self.service.arguments)
-            // As systemd does it: nothing of whoever started the supervisor counts.
+            // As under systemd, the component inherits no environment variables.
             .env_clear()
             .envs(&self.service.environment)
             .stdin(Stdio::null())
             .stdout(log.try_clone()?)
             .stderr(log)
             .spawn()?;
-        // The number of a session that is over may be anybody's next.
+        // Forget empty sessions, because the kernel may reuse their IDs.
         self.sessions.retain(|leader| !session::processes(&[*leader]).is_empty());
         self.sessions.extend(child.id());
         self.child = Some(child);
         Ok(())
     }
 
-    /// Asks it to end, and what it started.
+    /// Sends SIGTERM to the component and its descendants.
     pub(super) fn stop(&self) {
         session::signal(&self.sessions, Signal::SIGTERM);
     }
 
-    /// Ends it, and what it started, at once.
+    /// Sends SIGKILL to the component and its descendants.
     pub(super) fn kill(&self) {
         session::signal(&self.sessions, Signal::SIGKILL);
     }
 
-    /// Whether anything of it still runs.
+    /// Whether the component and all of its descendants have exited.
     pub(super) fn is_over(&mut self) -> bool {
         let is_over = self.child.as_mut().is_none_or(|child| child.try_wait().is_ok_and(|status| status.is_some()));
         is_over && session::processes(&self.sessions).is_empty()

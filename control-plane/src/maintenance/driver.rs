@@ -13,7 +13,7 @@ use jiff::Timestamp;
 use std::time::{Duration, Instant};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
-/// The age beyond which an observation justifies no action.
+/// The maximum age of the observation that an action is based on.
 const MAX_OBSERVATION_AGE: Duration = Duration::from_mins(1);
 
 pub(super) struct Driver<'a> {

@@ -113,7 +113,7 @@ fn tls_config(secrets: &SharedSecrets) -> Result<ClientConfig> {
     Ok(config)
 }
 
-/// Gives a reason code only to the refusal that a retry cannot fix.
+/// Converts a gRPC error. Only the refusal that a retry cannot fix gets a reason code; the driver retries the others.
 fn rejected(status: &tonic::Status) -> anyhow::Error {
     if status.metadata().get("e2d-reason").is_some_and(|reason| reason == "LifecycleRuleDangerous") {
         let hint = "exclude the backups from that lifecycle rule; `control-plane pause --force` accepts the risk";

@@ -6,7 +6,7 @@ use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _, Result};
 use serde_json::json;
 
-/// Marks our cordons, so that `resume` leaves an operator's in place.
+/// Marks a cordon by `roll` or `pause`, so that `resume` leaves an operator's cordon in place.
 const DRAINED: &str = "control-plane.e2d/drained";
 const CONTROLLER: &str = "node-role.kubernetes.io/control-plane";
 

@@ -25,7 +25,8 @@ impl Clients {
         Ok(Self { deployed: deployed.clone(), admin, e2d: E2d::new(&deployed.outputs, &secrets)? })
     }
 
-    /// Fails if an AWS request does. An unreachable controller, or an outage of EC2 in its zone, is part of the result.
+    /// Observes the cluster. Fails if an AWS request fails, but records an unreachable controller, or an EC2 outage in
+    /// its zone, in the result.
     pub(crate) async fn observe(&self) -> Result<World> {
         let Deployed { target, outputs, .. } = &self.deployed;
         let agents = Box::pin(target.aws.groups_tagged(&target.names.agent_tags())).await?;

@@ -14,7 +14,7 @@ pub(super) enum Step {
     Apply(Action),
     /// Store the record before the actions that depend on it.
     Save(Record),
-    /// Store the record once this has been the plan for the whole soak time.
+    /// Store the record once the planner has returned this step for the whole soak time.
     Soak(Record),
     /// Store the record and succeed without planning again.
     Finish(Record),

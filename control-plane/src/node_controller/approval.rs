@@ -138,7 +138,7 @@ fn check_address(address: IpAddr, node: &Node, world: &World<'_>) -> Result<(), 
     if world.reserved.controllers.contains(&address) {
         return Err(format!("{address} belongs to a controller, and Node {name} lacks a controller's label or name"));
     }
-    // EC2 settles a conflict between two instances.
+    // On AWS, two instances may report the same address, because `check_instance` asks EC2 which one has it.
     let is_rival =
         |other: &&Node| other.name != *name && (world.instances.is_none() || other.instance == node.instance);
     match world.nodes.iter().filter(is_rival).find(|other| other.addresses.contains(&address)) {

@@ -107,7 +107,7 @@ impl Lock {
         }
     }
 
-    /// Returns once another run has taken over.
+    /// Renews the lock periodically. Returns only once another run has taken over.
     async fn keep_renewing(&self) -> Error {
         loop {
             sleep(RENEW_INTERVAL).await;
@@ -119,7 +119,7 @@ impl Lock {
         }
     }
 
-    /// Returns shortly before another run may take over.
+    /// Returns once the renewal deadline has passed, which is shortly before another run may take over.
     async fn expired(&self) -> Error {
         while self.renewed.get().elapsed() < RENEW_DEADLINE {
             sleep_until(self.renewed.get() + RENEW_DEADLINE).await;

@@ -62,7 +62,7 @@ async fn renew(leases: &Api<Lease>, own: usize) -> Result<()> {
     Ok(())
 }
 
-/// A list without a resource version is a consistent read.
+/// Reads the resource version of each controller's Lease. A list without a resource version is a consistent read.
 async fn versions(leases: &Api<Lease>, controllers: usize) -> Result<Vec<Option<String>>> {
     let list = leases.list(&ListParams::default().labels(&format!("{LABEL}={NAME}"))).await?;
     let version = |index| list.iter().find(|lease| lease.name_any() == format!("{NAME}-{index}"))?.resource_version();

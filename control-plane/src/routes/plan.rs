@@ -12,9 +12,10 @@ pub(super) const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) const ROUND_TIMEOUT: Duration = Duration::from_secs(2);
 /// Missed renewals after which a controller counts as down.
 const DOWN_AFTER: usize = 7;
-/// Further rounds to wait for each healthy controller ahead in line, which may be unable to reach EC2.
+/// Additional rounds to wait for each healthy controller that is earlier in the failover order, in case it cannot reach
+/// EC2.
 const TURN: usize = 10;
-/// How long a round justifies a change. Peers need longer than this to count this controller as down.
+/// How long after a round this controller may still change a route. Peers need longer than this to count it as down.
 const ROUND_VALIDITY: Duration = Duration::from_secs(3);
 /// How long a controller must have been healthy to take its routes back from a healthy peer.
 const FAILBACK_AFTER: Duration = Duration::from_secs(30);
@@ -41,7 +42,7 @@ pub(super) struct Table {
 
 /// A successful exchange with the API server.
 pub(super) struct Round {
-    /// When it began.
+    /// When the exchange began.
     pub(super) at: Instant,
     /// Whether this controller was healthy and renewed its Lease.
     pub(super) renewed: bool,
@@ -55,7 +56,7 @@ pub(super) struct Liveness {
     latest: Option<Round>,
     /// Each controller's consecutive missed renewals.
     missed: Vec<usize>,
-    /// The start of the current run of own renewals.
+    /// The start of this controller's current unbroken series of renewals.
     healthy_since: Option<Instant>,
 }
 
@@ -94,7 +95,8 @@ impl Liveness {
         fails_over || fails_back
     }
 
-    /// Counts the healthy controllers between a table's home and this one.
+    /// Counts the healthy controllers that precede this one in a table's failover order, which starts at the table's
+    /// home.
     fn ahead_in_line(&self, home: usize) -> usize {
         let line = (0..self.missed.len()).cycle().skip(home);
         line.take_while(|index| *index != self.own).filter(|index| self.missed[*index] < DOWN_AFTER).count()

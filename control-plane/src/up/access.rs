@@ -12,7 +12,8 @@ use std::time::Duration;
 
 const DNS_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Writes both kubeconfigs. They use the address `reached` if the cluster's DNS name does not lead there.
+/// Writes the admin and IAM kubeconfigs. They use the address `reached` if the cluster's DNS name does not resolve to
+/// it.
 pub(crate) async fn write_kubeconfigs(
     deployed: &Deployed,
     secrets: &SharedSecrets,

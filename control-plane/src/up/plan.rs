@@ -57,7 +57,7 @@ impl Observed {
         self.stacks[layer as usize]
     }
 
-    /// The record of a stack that no longer exists does not count.
+    /// Returns the cluster's activity, ignoring the record of a stack that no longer exists.
     pub(super) fn activity(&self) -> Activity {
         if self.state(Layer::Controllers).is_deployed() { self.record.activity(&self.groups) } else { Activity::New }
     }

@@ -18,7 +18,8 @@ pub(super) async fn controller(api_server: SocketAddr, peers: &[SocketAddr], ca:
     Observed { api_server, epoch }
 }
 
-/// Uses the API server's own etcd check. e2d's would also fail while e2d restarts and etcd keeps serving.
+/// Probes the API server's own etcd check. e2d's readiness check would also fail while e2d restarts and etcd keeps
+/// serving.
 async fn local_api_server(address: SocketAddr, peers: &[SocketAddr], ca: &Utf8Path) -> ApiServer {
     match probe::get(&format!("https://{address}"), READYZ, ca, READYZ_TIMEOUT).await {
         Ok((_, checks)) if checks.lines().any(|line| line.starts_with("[-]etcd ")) => {

@@ -45,7 +45,7 @@ pub(super) enum Action {
 pub(super) struct State {
     /// The epoch in which the controller manager and the scheduler started.
     pub(super) epoch: Option<Epoch>,
-    /// Since when the API server has had no etcd while another one was ready.
+    /// When the API server began to be without etcd while another API server was ready.
     pub(super) stranded_since: Option<Duration>,
 }
 

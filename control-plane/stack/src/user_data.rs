@@ -53,7 +53,6 @@ pub struct SshUser {
 /// The AWS resources that a controller uses. Each [`Value`] is a string or a CloudFormation intrinsic function.
 #[derive(Clone, Debug)]
 pub struct Resources {
-    /// The region.
     pub region: String,
     /// The package with `e2d` and `control-plane`.
     pub package: Download,

@@ -15,7 +15,7 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 
-/// Numbers that tell programs apart.
+/// Gives each non-root component a distinct UID and GID.
 struct Numbers;
 
 impl Owners for Numbers {
@@ -96,7 +96,7 @@ impl Bench {
     }
 }
 
-/// All files below a folder, with what they hold.
+/// Reads all files under a directory, recursively.
 fn files(folder: &Utf8Path) -> BTreeMap<Utf8PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
     for entry in folder.read_dir_utf8().unwrap().map(Result::unwrap) {
@@ -109,7 +109,8 @@ fn files(folder: &Utf8Path) -> BTreeMap<Utf8PathBuf, Vec<u8>> {
     found
 }
 
-/// A second run changes nothing; a file that is lost, changed or laid open is brought back, and nothing else is touched.
+/// A second boot changes nothing. A file that is deleted, edited or made world-writable is repaired, and no other file
+/// is touched.
 #[tokio::test]
 async fn what_is_so_is_left_alone() {
     let bench = Bench::new().await;
@@ -122,7 +123,7 @@ async fn what_is_so_is_left_alone() {
         .keys()
         .filter(|path| !bench.controller.leaves().iter().any(|leaf| path.file_stem() == key_of(leaf).file_stem()))
     {
-        // The third step is about the others.
+        // Leaf certificates and their keys belong to a separate boot step, and are skipped here.
         let mend = async || bench.take(&[Step::Secrets, Step::Files]).await;
         std::fs::remove_file(path).unwrap();
         assert_eq!(mend().await, 1, "{path}");
@@ -134,7 +135,7 @@ async fn what_is_so_is_left_alone() {
     }
 }
 
-/// S19: whose a private key is can read it, and nobody else.
+/// S19: a private key is readable only by its owner.
 #[tokio::test]
 async fn a_private_key_has_one_reader() {
     let bench = Bench::new().await;
@@ -156,7 +157,8 @@ async fn a_private_key_has_one_reader() {
     assert_eq!(owner("controller-manager/ca.key"), 1000 + Program::ControllerManager as u32);
 }
 
-/// A disk that was written elsewhere knows no users: each key is given to its program.
+/// A disk image that was written on another machine lacks the components' users, so boot must correct the owner of each
+/// key.
 #[tokio::test]
 async fn a_key_is_given_to_its_program() {
     let bench = Bench::new().await;
@@ -167,7 +169,7 @@ async fn a_key_is_given_to_its_program() {
     assert_eq!(std::fs::metadata(&key).unwrap().uid(), 1000 + Program::Scheduler as u32);
 }
 
-/// S7, S22: the secrets of another cluster do not take the place of those that a machine has.
+/// S7, S22: another cluster's secrets never replace the installed ones.
 #[tokio::test]
 async fn another_clusters_secrets_are_refused() {
     let (mut bench, other) = (Bench::new().await, Bench::new().await);
@@ -180,7 +182,7 @@ async fn another_clusters_secrets_are_refused() {
     assert_eq!(files(&bench.root()), before);
 }
 
-/// Secrets are copied from one place to another, all or none; those that differ only if that is said.
+/// A copy between secret stores is all or nothing, and overwrites different secrets only on request.
 #[tokio::test]
 async fn secrets_are_copied() {
     let (bench, other) = (Bench::new().await, Bench::new().await);
@@ -197,7 +199,7 @@ async fn secrets_are_copied() {
     assert!(secrets::copy(&two, &new, false).await.unwrap().is_empty());
 }
 
-/// S22: what is missing is named, before anything is touched.
+/// S22: the error names a missing secret, before anything is written.
 #[tokio::test]
 async fn a_missing_secret_is_named() {
     let bench = Bench::new().await;

@@ -29,7 +29,7 @@ fn a_name_and_a_range_are_enough() {
     assert_eq!((cluster.api_port, file.endpoint(cluster)), (443, None));
 }
 
-/// API servers of old call themselves by a plain name, and what they have signed stays good.
+/// Older API servers use a plain name as their issuer, and the tokens that they signed must stay valid.
 #[test]
 fn an_issuer_of_old_is_taken() {
     let file =
@@ -43,7 +43,7 @@ fn the_example_is_a_good_one() {
     assert_eq!(file.endpoint(&file.clusters[1]).unwrap(), "controller.tools.acme-aws-us-east-1-shop-prod.example.com");
 }
 
-/// The file of the system before, which took the rest from its surroundings.
+/// The Pulumi module took some settings from outside its stack file; the test adds them to the file.
 #[test]
 fn a_file_of_old_says_the_same() {
     let old = include_str!("data/old.yaml");
@@ -54,7 +54,7 @@ fn a_file_of_old_says_the_same() {
     let old =
         old.replace("config:\n", &format!("config:\n{known}")).replace("      instance_type: c6a.xlarge\n", chart);
     let file = read(&old).unwrap();
-    // Where a chart's default is taken away, null has to stay.
+    // A null removes a chart's default value, so it must be preserved.
     assert_eq!(file.clusters[0].extra_helm_charts[0].values["probe"], serde_json::json!({"http": null}));
     let names: Vec<_> = file.clusters.iter().map(|cluster| file.name(cluster).unwrap()).collect();
     assert_eq!(names, ["co-aws-us-west-2-sandbox-dev", "tools"]);
@@ -74,14 +74,14 @@ fn a_file_of_old_says_the_same() {
     let refused = read(&secret).unwrap_err();
     assert!(refused.contains("'k8s-controllers:clusters[0].node_termination_webhook_url'"), "{refused}");
 
-    // Its tool wrote values on the command line as text.
+    // The Pulumi CLI stores values from the command line as strings.
     let lists = old.replace("retention_time: 5", "retention_time: '5'");
     let (before, clusters) = lists.split_once("k8s-controllers:clusters:\n").unwrap();
     let clusters: serde_json::Value = serde_saphyr::from_str(clusters).unwrap();
     let lists = format!("{before}k8s-controllers:clusters: '{clusters}'\n");
     assert_eq!(serde_saphyr::to_string(&read(&lists).unwrap()).unwrap(), serde_saphyr::to_string(&file).unwrap());
 
-    // What is shown of it is today's form, and says the same again.
+    // The serialized file has the current format, and round-trips.
     let shown = serde_saphyr::to_string(&file).unwrap();
     assert_eq!(serde_saphyr::to_string(&read(&shown).unwrap()).unwrap(), shown);
 }
@@ -135,7 +135,7 @@ fn long_cluster_names_get_distinct_valid_ca_names() {
     assert_eq!(Trust::Aggregation.name(&fits, "test").common_name(), unchanged);
 }
 
-/// S22: each mistake is named, with what would do.
+/// S22: each error names the mistake and the valid values.
 #[test]
 fn mistakes_are_named() {
     let cluster = |lines: &str| format!("clusters:\n- name: prod\n  service_cidr: 10.96.0.0/16\n{lines}");

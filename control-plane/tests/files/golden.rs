@@ -6,7 +6,7 @@ use control_plane::machine::{Instance, Machine};
 use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, names};
 use e2d_pki::vault::{Folder, Vault as _};
 
-/// Secrets that say what they are.
+/// Creates placeholder secrets, each containing its own name.
 async fn secrets(folder: &camino::Utf8Path) -> SharedSecrets {
     let vault = Folder(folder.join("vault"));
     for (name, is_private) in names() {

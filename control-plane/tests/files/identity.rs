@@ -8,7 +8,7 @@ use std::process::{Command, Output};
 const DOCUMENT: &str = r#"{"accountId": "123456789012", "architecture": "x86_64", "availabilityZone": "us-west-2b", "imageId": "ami-1",
     "instanceId": "i-0abc", "instanceType": "t3.xlarge", "pendingTime": "2026-12-22T00:00:00Z", "privateIp": "10.1.2.3", "region": "us-west-2"}"#;
 
-/// Answers one request as AWS's metadata service does where tokens are required.
+/// Answers one request like `IMDSv2`, which requires a token.
 fn answer(stream: &TcpStream, document: &str) -> std::io::Result<()> {
     let mut lines = BufReader::new(stream.try_clone()?).lines();
     let first = lines.next().transpose()?.unwrap_or_default();
@@ -57,7 +57,7 @@ fn boot(folder: &Utf8Path, service: SocketAddr) -> Output {
     boot.env("AWS_EC2_METADATA_SERVICE_ENDPOINT", format!("http://{service}")).output().unwrap()
 }
 
-/// A machine in AWS is told nothing: its Node, its zone and its address are what the metadata service says, to whoever has a token.
+/// Without a machine file, the Node name, zone and address come from `IMDSv2`.
 #[test]
 fn a_machine_asks_aws_who_it_is() {
     let folder = tempfile::tempdir().unwrap();
@@ -79,7 +79,7 @@ fn a_machine_asks_aws_who_it_is() {
     assert!(read("kubelet/config.yaml").contains("aws:///us-west-2b/i-0abc"));
 }
 
-/// S22: an answer that is no identity is named, and nothing is written.
+/// S22: the error names the invalid document, and nothing is written.
 #[test]
 fn a_document_that_is_no_identity_is_refused() {
     let folder = tempfile::tempdir().unwrap();

@@ -5,7 +5,7 @@ use control_plane::code::Code;
 use control_plane::local::commands;
 use control_plane::local::place::{Place, Setting};
 
-/// S22: a folder that holds something else is neither taken for a control plane nor deleted.
+/// S22: a directory with unrelated files is neither used as a state directory nor deleted.
 #[test]
 fn folders_of_others_are_left_alone() {
     let folder = tempfile::tempdir().unwrap();

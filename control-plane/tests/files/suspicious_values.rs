@@ -1,4 +1,4 @@
-//! Warnings about values that are accepted but cannot be meant.
+//! Warnings about values that are accepted but are probably mistakes.
 
 use crate::workspace::Workspace;
 

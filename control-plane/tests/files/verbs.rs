@@ -7,7 +7,7 @@ use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
-/// The exit code, what it printed, and what it complained about.
+/// Runs `control-plane`, and returns its exit code, standard output and standard error.
 fn control_plane(folder: &Utf8Path, arguments: &str, variables: &[(&str, &str)]) -> Result<(i32, String, String)> {
     let mut program = Command::new(env!("CARGO_BIN_EXE_control-plane"));
     let program = program.args(arguments.split(' ')).current_dir(folder).env_clear().envs(variables.iter().copied());
@@ -16,7 +16,8 @@ fn control_plane(folder: &Utf8Path, arguments: &str, variables: &[(&str, &str)])
     Ok((output.status.code().context("it was killed")?, said, complained))
 }
 
-/// S22: a cluster file is judged by the exit code too, and what is shown of it can be read again.
+/// S22: `config check` reports an invalid file through its exit code, and the output of `config show` is a valid
+/// cluster file.
 #[test]
 fn a_cluster_file_is_judged() -> Result<()> {
     let scratch = Scratch::new("config")?;
@@ -45,7 +46,7 @@ fn a_cluster_file_is_judged() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// S22: what no controller can be is named before anything is written.
+/// S22: boot names the invalid setting before it writes anything.
 #[test]
 fn what_can_be_no_controller_is_refused() -> Result<()> {
     const CLUSTERS: &str = "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]";
@@ -90,7 +91,7 @@ fn what_can_be_no_controller_is_refused() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// S19: no key of an administrator gets into a file that is for everybody.
+/// S19: an admin key never ends up in the IAM kubeconfig, which is meant to be shared.
 #[test]
 fn what_is_for_everybody_gets_a_file_of_its_own() -> Result<()> {
     let scratch = Scratch::new("everybody")?;
@@ -114,7 +115,7 @@ fn what_is_for_everybody_gets_a_file_of_its_own() -> Result<()> {
     };
     let first = key()?;
     ensure!(key()? == first, "it did not stay");
-    // Whoever is on the machine may have seen it.
+    // Any local user may have read the key, so it must be replaced.
     fs_err::set_permissions(&file, Permissions::from_mode(0o644))?;
     ensure!(key()? != first, "it stayed");
     let (code, _, complained) = call(&format!("{kubeconfig} --aws"))?;
@@ -128,7 +129,7 @@ fn what_is_for_everybody_gets_a_file_of_its_own() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// Secrets in AWS Systems Manager are made once, and a controller's disk is written with them.
+/// Secrets in Parameter Store are created once, and boot installs them on a controller.
 #[test]
 fn a_controller_has_its_secrets_from_moto() -> Result<()> {
     let scratch = Scratch::new("ssm")?;

@@ -1,4 +1,4 @@
-//! Patches and Helm values mean what they mean to the real kubectl, whose YAML parser helm shares.
+//! Patches and Helm values are parsed exactly as by the real kubectl, whose YAML parser helm shares.
 
 use crate::workspace::{Run, Workspace};
 use e2d_testkit::Parts;

@@ -86,7 +86,8 @@ impl Node {
         if let Content::List(items) = &*self.content { items } else { &[] }
     }
 
-    /// Converts to the JSON that kubectl and helm read, and adds a warning where that is unlikely to be meant.
+    /// Converts to the JSON that kubectl and helm would read. Adds a warning where the author probably meant something
+    /// else.
     pub(crate) fn to_json(&self, warnings: &mut Vec<String>) -> Result<Value, String> {
         match &*self.content {
             Content::Scalar { .. } => self.scalar()?.into_value().map_err(|problem| self.at(&problem)),
@@ -156,7 +157,8 @@ impl Node {
         self.entries().iter().filter(|(key, _)| key.is_merge_key()).flat_map(|(_, value)| value.merge_sources())
     }
 
-    /// kubectl refuses null and nested lists here, but earlier releases accepted them.
+    /// Flattens the value of a `<<` key. kubectl rejects null and nested lists here; they are accepted for
+    /// compatibility with earlier releases.
     fn merge_sources(&self) -> Vec<&Self> {
         match &*self.content {
             Content::List(items) => items.iter().flat_map(Self::merge_sources).collect(),

@@ -19,7 +19,8 @@ pub(super) enum Scalar {
 impl Scalar {
     /// `tag` is the name of a standard tag, such as `int` for `!!int`, or empty for any other tag.
     pub(super) fn resolve(text: &str, is_plain: bool, tag: Option<&str>) -> Result<Self, String> {
-        // kubectl refuses `!!bool tRue`, `!!int " 1"` and `!!null x`, but earlier releases accepted them.
+        // kubectl rejects `!!bool tRue`, `!!int " 1"` and `!!null x`; they are accepted for compatibility with earlier
+        // releases.
         let inferred = if tag.is_some() { Self::infer(&text.trim().to_lowercase()) } else { Self::infer(text) };
         match (tag, inferred) {
             (None, scalar) if is_plain => Ok(scalar),

@@ -30,7 +30,8 @@ pub(crate) fn roll_order<'a>(world: &'a World, record: &Record, force: bool) -> 
     order
 }
 
-/// A rerun continues a forced roll instead of starting over.
+/// Returns the instances to replace even if they are up to date. A rerun continues a forced roll instead of starting
+/// over.
 fn forced(world: &World, record: &Record, force: bool) -> Vec<String> {
     match &record.roll {
         Some(roll) if !roll.forced.is_empty() => roll.forced.clone(),
@@ -86,7 +87,7 @@ pub(in crate::maintenance) fn next(world: &World, record: &Record, applied: &[Ac
     Ok(Step::Soak(with(None)))
 }
 
-/// Checks that the cluster can do without `controller`.
+/// Checks that the cluster stays healthy without `controller`.
 fn gate(world: &World, controller: &Controller) -> Result<(), Problem> {
     let has_failed = health::controller(world, controller).and_then(|()| health::e2d(controller, true)).is_err();
     health::cluster(world, has_failed.then_some(controller))
@@ -102,8 +103,8 @@ fn retire(
     let terminate = Ok(Step::Apply(Action::Terminate(current.instance.clone())));
     let is_sole = world.controllers.len() == 1;
     if is_sole && *controller.state() != EtcdState::Serving {
-        // A failed replacement has nothing to add to the previous final snapshot. If it did serve, its termination hook
-        // stores the last delta.
+        // If a failed replacement never served, the previous final snapshot is still complete. If it did serve, its
+        // termination hook stores the last delta.
         let has_failed = current.is_retry && controller.api.is_err() && etcd::pausing(world).is_none();
         return if has_failed || etcd::snapshot(world).is_some() {
             terminate

@@ -76,7 +76,7 @@ impl Model {
         (0..10).for_each(|_| self.tick());
     }
 
-    /// Runs a task, and returns the refusal or the wait that it ends with.
+    /// Runs a task. Fails with the planner's refusal, or with the wait that it is stuck on.
     pub(super) fn run(&mut self, task: Task) -> Result<(), Problem> {
         self.run_for(task, MAX_STEPS).map_err(|problem| problem.expect("the task never stops acting"))
     }

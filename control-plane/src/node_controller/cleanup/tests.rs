@@ -1,4 +1,4 @@
-//! Which evidence deletes a Node.
+//! Tests of the evidence that is required to delete a Node.
 
 use super::*;
 use InstanceState::{Other, Running, Terminated};

@@ -1,4 +1,4 @@
-//! Checks the rendered script, with Bash as the judge of its syntax and quoting.
+//! Checks the rendered script, using Bash to verify its syntax and quoting.
 
 use super::*;
 use crate::components::{Architecture, Role, resolve};

@@ -1,4 +1,4 @@
-//! What each account may and may not do, asked with access reviews as `kubectl auth can-i` does.
+//! Checks each account's permissions with access reviews, as `kubectl auth can-i` does.
 
 use super::server::Server;
 use crate::project::Project;
