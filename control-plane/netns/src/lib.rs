@@ -21,37 +21,31 @@ pub use network::Network;
 
 use std::io;
 
-/// Why there is no such machine, or no such cut.
+/// An error creating, entering or partitioning network namespaces.
 #[derive(Debug, thiserror::Error)]
 pub enum NetworkError {
-    /// Namespaces are made by root alone.
     #[error("creating network namespaces requires root")]
     NotRoot,
-    /// A network has 1 to 100 machines.
+    /// The number of machines is not between 1 and 100.
     #[error("network size must be between 1 and 100, got {0}")]
     Size(u8),
-    /// A program is missing.
+    /// A command could not be started.
     #[error("cannot run `{command}`; check that iproute2, util-linux and nftables are installed")]
     Missing {
-        /// The command line.
         command: String,
-        /// What the system said.
         source: io::Error,
     },
-    /// A program did not do what it was told.
+    /// A command exited with an error.
     #[error("`{command}` failed: {said}")]
     Failed {
-        /// The command line.
         command: String,
-        /// What it said.
+        /// The command's stderr.
         said: String,
     },
-    /// A thread cannot get inside.
+    /// A thread could not enter the namespace.
     #[error("cannot enter the network namespace {name}")]
     Enter {
-        /// The namespace.
         name: String,
-        /// What the system said.
         source: io::Error,
     },
 }

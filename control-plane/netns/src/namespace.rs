@@ -12,12 +12,12 @@ use std::net::Ipv4Addr;
 use std::os::fd::AsFd;
 use std::process::{Command, Stdio};
 
-/// Where `ip netns` keeps them.
+/// The directory in which `ip netns` keeps named namespaces.
 const FOLDER: &str = "/run/netns";
-/// The names of ours: this, the process id of the owner, and the rest after a dash.
+/// This crate's namespaces are named `<PREFIX><owner PID>-<suffix>`.
 const PREFIX: &str = "e2d";
 
-/// A namespace of this process.
+/// A network namespace owned by this process.
 #[derive(Debug)]
 pub struct Namespace {
     name: String,
@@ -25,7 +25,8 @@ pub struct Namespace {
 }
 
 impl Namespace {
-    /// Makes `e2d<pid>-<suffix>` with loopback up. The address is given to it by [`crate::Network`].
+    /// Creates the namespace `e2d<pid>-<suffix>` and brings up loopback. [`crate::Network`] configures the address on
+    /// its interface.
     pub(crate) fn new(suffix: &str, address: Ipv4Addr) -> Result<Self, NetworkError> {
         let name = format!("{PREFIX}{}-{suffix}", std::process::id());
         run(&["ip", "netns", "add", &name], "")?;
@@ -34,37 +35,33 @@ impl Namespace {
         Ok(namespace)
     }
 
-    /// Its name, as `ip netns list` shows it.
+    /// Returns the name that `ip netns list` shows.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its address on the network.
+    /// Returns the namespace's address on the simulated network.
     #[must_use]
     pub fn address(&self) -> Ipv4Addr {
         self.address
     }
 
-    /// A command that runs `program` inside. The process id of the child is the program's own.
+    /// Returns a command that runs `program` in this namespace. The child's PID is that of `program` itself.
     ///
-    /// By `nsenter`, because `ip netns exec` mounts another `/sys` and hides the cgroups.
+    /// Uses `nsenter`, because `ip netns exec` remounts `/sys` and hides the cgroups.
     pub fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new("nsenter");
         command.arg(format!("--net={}", self.path())).arg("--").arg(program);
         command
     }
 
-    /// Runs `story` on a thread inside: the sockets that it opens are sockets of this machine, also
-    /// those of a runtime that it starts.
-    ///
-    /// # Errors
-    ///
-    /// The thread could not enter; `story` did not run.
+    /// Runs a closure on a new thread in this namespace. Sockets that it opens belong to the namespace, including those
+    /// of a runtime that it starts. If the thread cannot enter the namespace, the closure does not run.
     ///
     /// # Panics
     ///
-    /// As `story` does.
+    /// If the closure panics.
     pub fn inside<T: Send>(&self, story: impl FnOnce() -> T + Send) -> Result<T, NetworkError> {
         let door = self.door()?;
         std::thread::scope(|scope| {
@@ -73,11 +70,8 @@ impl Namespace {
         })
     }
 
-    /// By which a thread gets in that outlives the borrow of this value.
-    ///
-    /// # Errors
-    ///
-    /// The namespace is gone.
+    /// Returns an owned handle, with which a thread that outlives this borrow can enter the namespace. Fails if the
+    /// namespace no longer exists.
     pub fn door(&self) -> Result<Door, NetworkError> {
         let file = File::open(self.path());
         let file = file.map_err(|source| NetworkError::Enter { name: self.name.clone(), source })?;
@@ -89,12 +83,12 @@ impl Namespace {
         kill_all(&self.name)
     }
 
-    /// Runs `ip` with this namespace as its world.
+    /// Runs `ip` in this namespace.
     pub fn ip(&self, arguments: &[&str]) -> Result<(), NetworkError> {
         run(&[&["ip", "-n", &self.name], arguments].concat(), "")
     }
 
-    /// Replaces what the packet filter of this namespace holds by `ruleset`, at once or not at all.
+    /// Atomically applies an nftables ruleset in this namespace.
     pub(crate) fn filter(&self, ruleset: &str) -> Result<(), NetworkError> {
         let enter = format!("--net={}", self.path());
         run(&["nsenter", &enter, "--", "nft", "-f", "-"], ruleset)
@@ -105,7 +99,7 @@ impl Namespace {
     }
 }
 
-/// The way into a namespace.
+/// An open handle to a network namespace.
 #[derive(Debug)]
 pub struct Door {
     name: String,
@@ -113,12 +107,8 @@ pub struct Door {
 }
 
 impl Door {
-    /// Moves the calling thread inside, for good. A runtime that it had already keeps its sockets outside; processes that it
-    /// starts are inside too.
-    ///
-    /// # Errors
-    ///
-    /// The system refuses. The thread is where it was.
+    /// Moves the calling thread into the namespace permanently. Processes that it starts afterwards are in the
+    /// namespace too, but an existing runtime keeps its sockets outside. On error, the thread does not move.
     pub fn enter(&self) -> Result<(), NetworkError> {
         let entered = move_into_link_name_space(self.file.as_fd(), Some(LinkNameSpaceType::Network));
         entered.map_err(|error| NetworkError::Enter { name: self.name.clone(), source: error.into() })
@@ -127,20 +117,20 @@ impl Door {
 
 impl Drop for Namespace {
     fn drop(&mut self) {
-        // A failure here cannot be returned, and must not hide the owner's own; the next sweep repeats it.
+        // An error here cannot be returned, and must not mask the owner's error. The next sweep retries the removal.
         let _ = remove(&self.name);
     }
 }
 
-/// Removes the namespaces of owners that no longer run.
+/// Removes the namespaces whose owner process has exited.
 pub(crate) fn sweep() {
     let Ok(entries) = std::fs::read_dir(FOLDER) else {
-        return; // No namespace was ever made here.
+        return; // No namespace has been created on this host.
     };
     for entry in entries.flatten() {
         let name = entry.file_name();
         let Some(name) = name.to_str().filter(|name| is_stale(name, alive)) else { continue };
-        // Two may sweep at once; the slower one finds it gone.
+        // A concurrent sweep may already have removed it.
         let _ = remove(name);
     }
 }
@@ -149,13 +139,13 @@ fn alive(process: u32) -> bool {
     std::path::Path::new(&format!("/proc/{process}")).exists()
 }
 
-/// Whether `name` is one of ours and its owner is gone. A foreign name never is.
+/// Returns whether this crate created the namespace and its owner has exited.
 fn is_stale(name: &str, alive: impl Fn(u32) -> bool) -> bool {
     let owner = name.strip_prefix(PREFIX).and_then(|rest| rest.split_once('-')).and_then(|(pid, _)| pid.parse().ok());
     owner.is_some_and(|pid| !alive(pid))
 }
 
-/// Kills what runs inside, then deletes.
+/// Kills the namespace's processes and deletes it.
 fn remove(name: &str) -> Result<(), NetworkError> {
     kill_all(name)?;
     run(&["ip", "netns", "del", name], "")
@@ -170,7 +160,7 @@ fn kill_all(name: &str) -> Result<usize, NetworkError> {
     let myself = i32::try_from(std::process::id()).ok();
     let others: Vec<Pid> = inside.into_iter().filter(|pid| Some(*pid) != myself).filter_map(Pid::from_raw).collect();
     for &pid in &others {
-        // It may have ended by itself since.
+        // The process may already have exited.
         let _ = kill_process(pid, Signal::KILL);
     }
     Ok(others.len())
@@ -183,7 +173,7 @@ fn run(command: &[&str], input: &str) -> Result<(), NetworkError> {
     child.args(&command[1..]).stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::piped());
     let mut child = child.spawn().map_err(missing)?;
     if let Some(mut stdin) = child.stdin.take() {
-        // A program that does not read its input has said why on stderr.
+        // If the command exits without reading its input, its stderr reports why.
         let _ = stdin.write_all(input.as_bytes());
     }
     let output = child.wait_with_output().map_err(missing)?;

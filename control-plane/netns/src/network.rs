@@ -13,19 +13,19 @@ use std::net::Ipv4Addr;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Mutex, PoisonError};
 
-/// Packets from one machine to another that are dropped.
+/// A rule that drops packets from one machine to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Cut {
     to: u8,
     from: u8,
-    /// The TCP and UDP port at `to`; `None` is every packet.
+    /// The TCP and UDP destination port. `None` drops all packets.
     port: Option<u16>,
 }
 
-/// A hub and machines numbered from 1. They end with the value.
+/// A hub and machines numbered from 1. Dropping it deletes their namespaces.
 #[derive(Debug)]
 pub struct Network {
-    // The order of the fields is the order of their ends: machines before the hub.
+    // Fields are dropped in order, and the machines must be deleted before the hub.
     machines: Vec<Namespace>,
     hub: Namespace,
     cuts: Mutex<BTreeSet<Cut>>,
@@ -33,14 +33,11 @@ pub struct Network {
 }
 
 impl Network {
-    /// The number of the hub, wherever a machine's number is taken: its address is `10.77.0.254`.
+    /// The hub's number, for methods that take a machine number. Its address is `10.77.0.254`.
     pub const HUB: u8 = 254;
 
-    /// Makes a hub and `machines` machines, 1 to 100, all connected.
-    ///
-    /// # Errors
-    ///
-    /// This process does not run as root, or `ip` is missing or fails. What was made is removed.
+    /// Creates a hub and 1 to 100 machines, all connected. Requires root and `ip`. On error, removes any namespaces
+    /// that it created.
     pub fn new(machines: u8) -> Result<Self, NetworkError> {
         static NETWORKS: AtomicU32 = AtomicU32::new(1);
         if !(1..=100).contains(&machines) {
@@ -67,14 +64,11 @@ impl Network {
 
     /// Connects another machine at `10.77.0.number`, which must be unused. The caller owns it: dropping it removes it,
     /// and [`Network::node`] and the `cut` methods do not accept its number.
-    ///
-    /// # Errors
-    ///
-    /// The number is in use, or `ip` fails.
     pub fn attach(&self, number: u8) -> Result<Namespace, NetworkError> {
         let machine = Namespace::new(&format!("{}-n{number}", self.id), address(number))?;
         let plug = format!("n{number}");
-        // Run inside the hub, with the peer named into the machine: neither end is ever outside.
+        // Create the veth pair in the hub with its peer directly in the machine, so neither end is ever in the host's
+        // namespace.
         self.hub.ip(&["link", "add", &plug, "type", "veth", "peer", "name", "eth0", "netns", machine.name()])?;
         self.hub.ip(&["link", "set", &plug, "master", "wire", "up"])?;
         machine.ip(&["addr", "add", &format!("{}/24", machine.address()), "dev", "eth0"])?;
@@ -83,58 +77,39 @@ impl Network {
         Ok(machine)
     }
 
-    /// Machine `number`, from 1; [`Network::HUB`] is the hub, where clients and stores of the owner's may run.
+    /// Returns machine `number`, counting from 1. [`Network::HUB`] selects the hub, where the caller can run clients
+    /// and backup stores.
     ///
     /// # Panics
     ///
-    /// There is no such machine.
+    /// If there is no such machine.
     #[must_use]
     pub fn node(&self, number: u8) -> &Namespace {
         if number == Self::HUB { &self.hub } else { &self.machines[usize::from(number) - 1] }
     }
 
-    /// Cuts every packet between two machines.
-    ///
-    /// # Errors
-    ///
-    /// `nft` is missing or fails.
+    /// Drops all packets between two machines.
     pub fn cut(&self, a: u8, b: u8) -> Result<(), NetworkError> {
         self.change(|cuts| cuts.extend([Cut { to: a, from: b, port: None }, Cut { to: b, from: a, port: None }]))
     }
 
-    /// Cuts every packet that goes from one machine to another; the other way stays open.
-    ///
-    /// # Errors
-    ///
-    /// `nft` is missing or fails.
+    /// Drops all packets from one machine to another, leaving the reverse direction open.
     pub fn cut_one_way(&self, from: u8, to: u8) -> Result<(), NetworkError> {
         self.change(|cuts| cuts.extend([Cut { to, from, port: None }]))
     }
 
-    /// Cuts the packets between two machines that go to TCP or UDP `port` at either.
-    ///
-    /// # Errors
-    ///
-    /// `nft` is missing or fails.
+    /// Drops packets to TCP or UDP `port` between two machines, in both directions.
     pub fn cut_port(&self, a: u8, b: u8, port: u16) -> Result<(), NetworkError> {
         let port = Some(port);
         self.change(|cuts| cuts.extend([Cut { to: a, from: b, port }, Cut { to: b, from: a, port }]))
     }
 
-    /// Cuts the packets that go from one machine to TCP or UDP `port` at another.
-    ///
-    /// # Errors
-    ///
-    /// `nft` is missing or fails.
+    /// Drops packets from one machine to TCP or UDP `port` on another.
     pub fn cut_port_one_way(&self, from: u8, to: u8, port: u16) -> Result<(), NetworkError> {
         self.change(|cuts| cuts.extend([Cut { to, from, port: Some(port) }]))
     }
 
-    /// Cuts a machine from every other machine. The hub still reaches it, so that a test can look.
-    ///
-    /// # Errors
-    ///
-    /// `nft` is missing or fails.
+    /// Partitions a machine from all other machines. The hub can still reach it, so that a test can observe it.
     pub fn isolate(&self, number: u8) -> Result<(), NetworkError> {
         let others = (1..).take(self.machines.len()).filter(|other| *other != number);
         let both = others.flat_map(|other| {
@@ -143,25 +118,17 @@ impl Network {
         self.change(|cuts| cuts.extend(both))
     }
 
-    /// Undoes every cut between two machines, whichever way and port.
-    ///
-    /// # Errors
-    ///
-    /// `nft` fails.
+    /// Removes all cuts between two machines, in both directions and on all ports.
     pub fn heal(&self, a: u8, b: u8) -> Result<(), NetworkError> {
         self.change(|cuts| cuts.retain(|cut| (cut.to, cut.from) != (a, b) && (cut.to, cut.from) != (b, a)))
     }
 
-    /// Undoes every cut.
-    ///
-    /// # Errors
-    ///
-    /// `nft` fails.
+    /// Removes all cuts.
     pub fn heal_all(&self) -> Result<(), NetworkError> {
         self.change(BTreeSet::clear)
     }
 
-    /// Changes the wanted cuts and makes the packet filters say the same.
+    /// Modifies the set of cuts, and updates the nftables rules of the affected machines.
     fn change(&self, change: impl FnOnce(&mut BTreeSet<Cut>)) -> Result<(), NetworkError> {
         let mut cuts = self.cuts.lock().unwrap_or_else(PoisonError::into_inner);
         let before = cuts.clone();
@@ -171,14 +138,13 @@ impl Network {
     }
 }
 
-/// The address of machine `number`.
 fn address(number: u8) -> Ipv4Addr {
     Ipv4Addr::new(10, 77, 0, number)
 }
 
-/// What the packet filter of machine `to` must hold, whatever it held before.
+/// Returns the nftables script that replaces all rules of machine `to`.
 ///
-/// Packets are dropped where they arrive: the sender cannot tell.
+/// Packets are dropped at the receiver, so the sender gets no error.
 fn ruleset(to: u8, cuts: &BTreeSet<Cut>) -> String {
     let mut rules = String::new();
     for cut in cuts.iter().filter(|cut| cut.to == to) {

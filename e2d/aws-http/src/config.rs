@@ -14,7 +14,7 @@ use std::time::Duration;
 /// How long credentials may take on a terminal, where an MFA prompt or a `credential_process` waits for a person.
 const INTERACTIVE_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// What a binary decides itself.
+/// The SDK settings that the calling binary chooses.
 #[derive(Clone, Debug)]
 pub struct Overrides {
     /// The region, usually from [`Settings::region`].

@@ -46,7 +46,7 @@ pub struct Settings {
     pub(crate) files: Option<Arc<ProfileSet>>,
 }
 
-/// The files hold secret keys.
+/// Prints only the profile name, because the files hold secret keys.
 impl fmt::Debug for Settings {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Settings({})", self.profile)

@@ -14,19 +14,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
-/// How long a server may take to accept a connection.
 const CONNECT_WITHIN: Duration = Duration::from_secs(5);
-/// How long it may take from the beginning of a request to that of its answer, if nothing large is sent. A connection that broke
-/// without a word would be waited on for ever.
+/// The time allowed from the start of a small request to the start of its response. Without it, a silently broken
+/// connection would hang forever.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
-/// The slowest line that is any good.
+/// The lowest upload bandwidth that the timeouts allow for.
 const LEAST_BYTES_PER_SECOND: u64 = 64 * 1024;
-/// Where a bucket is taken to be when nobody says. Servers that are not AWS's do not care.
+/// The region used if none is configured or detected. S3-compatible servers ignore it.
 const REGION: Region = Region::from_static("us-east-1");
 /// The shortest time between a failed region lookup and the next.
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Where everything is, and who asks.
+/// The resolved region, endpoint and credentials.
 pub(super) struct Site {
     pub(super) config: SdkConfig,
     /// When the region lookup failed, if the region is only the default.
@@ -43,7 +42,7 @@ type Pending<C> = watch::Receiver<Option<Made<C>>>;
 
 type Build<C> = Arc<dyn Fn(&Site) -> C + Send + Sync>;
 
-/// A client of one service, made when it is first wanted.
+/// A lazily created client for one AWS service.
 pub(super) struct Connection<C> {
     login: Login,
     build: Build<C>,
@@ -55,8 +54,8 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
         Self { login, build, made: Mutex::new(None) }
     }
 
-    /// The client. It is made in a task of its own, for whoever asks first may not have the patience: outside of AWS the search
-    /// for a region takes seconds.
+    /// Returns the client. It is created in a separate task so that the work survives a timeout of the first caller:
+    /// outside AWS, the region lookup takes seconds.
     pub(super) async fn client(&self) -> C {
         self.read(|made| made.client.clone()).await
     }
@@ -78,7 +77,7 @@ impl<C: Clone + Send + Sync + 'static> Connection<C> {
         {
             return field(made);
         }
-        // The task went with its runtime, and so does this one.
+        // The task was cancelled because the runtime is shutting down, which will cancel this future too.
         std::future::pending().await
     }
 
@@ -147,17 +146,19 @@ async fn configure(settings: &Settings, login: &Login, region: Region) -> SdkCon
     config.into_builder().credentials_provider(provider).build()
 }
 
-/// How long an attempt may take while so much is sent, by it and by others at the same time.
+/// Returns the response timeout for an attempt during which it and any concurrent requests upload `sent_bytes` in
+/// total.
 pub(super) fn answered_within(sent_bytes: u64) -> Duration {
     ANSWER_WITHIN + Duration::from_secs(sent_bytes / LEAST_BYTES_PER_SECOND)
 }
 
-/// Ends an attempt whose answer has not begun by then. What is read after that has no limit, as long as it flows.
+/// Returns timeouts that fail an attempt if its response has not started in time. Reading the body has no limit as long
+/// as data keeps arriving.
 pub(super) fn patience(answered_within: Duration) -> TimeoutConfig {
     TimeoutConfig::builder().connect_timeout(CONNECT_WITHIN).read_timeout(answered_within).build()
 }
 
-/// The web identity from the environment, if the login overrides its session name.
+/// Returns the web identity from the environment, if the options override its session name.
 fn web_identity(login: &Login) -> Option<StaticConfiguration> {
     Some(StaticConfiguration {
         web_identity_token_file: variable("AWS_WEB_IDENTITY_TOKEN_FILE")?.into(),

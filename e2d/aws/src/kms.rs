@@ -15,14 +15,13 @@ use std::fmt;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// How this kind wraps: by `kms:Encrypt`, under [`CONTEXT`].
+/// The name of this key wrapping method, which is `kms:Encrypt` with [`CONTEXT`].
 const WRAPPING: &str = "aws-kms";
-/// What every request is bound to, so that a key's policy can tell backups from other uses.
+/// The encryption context of every request. It lets a key policy distinguish backups from other uses.
 const CONTEXT: (&str, &str) = ("purpose", "e2d archive");
-/// The longest ARN.
 const MOST_CHARACTERS: usize = 200;
 
-/// The text names no key of KMS.
+/// The input is not the ARN of a KMS key or alias.
 #[derive(Debug, thiserror::Error)]
 #[error("invalid KMS key ARN: expected arn:aws:kms:REGION:ACCOUNT:key/ID")]
 pub struct InvalidArn;
@@ -35,11 +34,7 @@ pub struct KmsArn {
 }
 
 impl KmsArn {
-    /// Takes `arn:PARTITION:kms:REGION:ACCOUNT:key/ID`, or `alias/NAME` for the last part.
-    ///
-    /// # Errors
-    ///
-    /// It is something else.
+    /// Parses `arn:PARTITION:kms:REGION:ACCOUNT:key/ID`, or the same with `alias/NAME` as the last part.
     pub fn new(text: &str) -> Result<Self, InvalidArn> {
         let parts: Vec<&str> = text.split(':').collect();
         let is_word = |part: &&str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_graphic());
@@ -64,7 +59,7 @@ impl fmt::Display for KmsArn {
     }
 }
 
-/// A key in KMS. Whoever uses it may `kms:Encrypt` and `kms:Decrypt` with it. Making one asks nobody anything.
+/// A backup master key in KMS. Using it requires `kms:Encrypt` and `kms:Decrypt`. Constructing it sends no request.
 pub struct KmsKey {
     arn: KmsArn,
     connection: Connection<Client>,
@@ -77,7 +72,7 @@ impl fmt::Debug for KmsKey {
 }
 
 impl KmsKey {
-    /// The key of this name. KMS and credentials are found as [`crate::S3Store`] finds its server.
+    /// Creates a client for the key. The endpoint and credentials are resolved as for [`crate::S3Store`].
     #[must_use]
     pub fn new(arn: KmsArn, login: Login) -> Self {
         let region = Region::new(arn.region.clone());

@@ -2,14 +2,15 @@
 
 use secrecy::{ExposeSecret as _, SecretString};
 
-/// How to get in, besides what is found as AWS's own tools find it: their variables, their files, the machine's role.
+/// Overrides for the endpoint and credentials that the standard AWS chain resolves from environment variables, shared
+/// files and the instance role.
 #[derive(Clone, Debug, Default)]
 pub struct Login {
     /// The server's URL, such as `http://127.0.0.1:9000`.
     pub endpoint: Option<String>,
-    /// An access key and its secret. They go before whatever else is found.
+    /// An access key ID and its secret. They take precedence over all other credentials.
     pub key: Option<(String, SecretString)>,
-    /// What the session is called that a web identity opens under a role. Has no effect on other credentials.
+    /// The role session name for web identity credentials. Has no effect on other credentials.
     pub session: Option<String>,
 }
 
@@ -29,7 +30,7 @@ impl Eq for Login {}
 mod tests {
     use super::*;
 
-    /// S19: the secret is in no message.
+    /// S19.
     #[test]
     fn a_login_does_not_tell_its_secret() {
         let login = |secret: &str| Login { key: Some(("AKIA".into(), secret.into())), ..Login::default() };

@@ -23,7 +23,7 @@ pub(crate) async fn retry<T, E: Error, F: Future<Output = Result<T, E>>>(
     retry_up_to(None, is_transient, attempt).await
 }
 
-/// Like [`retry`], with another number of attempts than the default.
+/// Retries transient failures with exponential backoff, using `max_attempts` instead of the default if it is set.
 pub(crate) async fn retry_up_to<T, E: Error, F: Future<Output = Result<T, E>>>(
     max_attempts: Option<u32>,
     is_transient: impl Fn(&E) -> bool,
@@ -44,7 +44,7 @@ pub(crate) async fn retry_up_to<T, E: Error, F: Future<Output = Result<T, E>>>(
     }
 }
 
-/// Whether the same request may succeed a moment later.
+/// Returns whether a retry of the same request may succeed.
 pub(crate) fn is_transient<E: ProvideErrorMetadata + Error + 'static>(error: &SdkError<E>) -> bool {
     match status(error) {
         None => !was_never_sent(error),

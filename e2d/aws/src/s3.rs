@@ -40,17 +40,17 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::sync::OnceCell;
 
-/// No object is as large: 5 TiB are the most that S3 takes.
+/// Larger than any S3 object, for which the limit is 5 TiB.
 const BEYOND_ANY_BYTES: u64 = 1 << 50;
 
-/// The store behind an `s3://` URL. Making one asks nobody anything.
+/// The backup store for an `s3://` URL. Constructing it sends no request.
 pub struct S3Store {
     bucket: Bucket,
     connection: Connection<Client>,
     /// The client for the bucket's region, once S3 has redirected a request.
     redirected: Mutex<Option<Client>>,
     sse: Option<Sse>,
-    /// Whether the server was seen to keep conditions.
+    /// Set once the server has passed the conditional write probe.
     is_sound: OnceCell<()>,
 }
 
@@ -61,9 +61,9 @@ impl fmt::Debug for S3Store {
 }
 
 impl S3Store {
-    /// A store in a bucket. Where the server is, and with which credentials, is found as AWS's own tools find it: variables
-    /// such as `AWS_ENDPOINT_URL` and `AWS_REGION`, the shared configuration files, the machine's role; but only when it is
-    /// first asked for something, so that nothing waits for that which does not need the store (S17).
+    /// Creates a store in a bucket. The endpoint and credentials are resolved as by the AWS CLI: from variables such as
+    /// `AWS_ENDPOINT_URL` and `AWS_REGION`, the shared configuration files and the instance role. That happens on the
+    /// first request, so code that does not need the store never waits for it (S17).
     #[must_use]
     pub fn new(bucket: Bucket, login: Login) -> Self {
         let build = |site: &Site| {
@@ -83,12 +83,12 @@ impl S3Store {
         Self { sse, ..self }
     }
 
-    /// Names an object in messages.
+    /// Returns an object's `s3://` URL, for messages.
     fn url(&self, key: &str) -> String {
         format!("{}{key}", self.bucket)
     }
 
-    /// An object's whole key in the bucket.
+    /// Returns an object's key including the store's prefix.
     fn full(&self, key: &str) -> String {
         format!("{}{key}", self.bucket.prefix)
     }
@@ -119,12 +119,14 @@ impl S3Store {
         Ok(Some(Object { bytes, version }))
     }
 
-    /// Tries out once whether the server keeps conditions, before anything rests on them.
+    /// Probes the server's support for conditional writes, unless it has already passed. Call it before relying on a
+    /// condition.
     async fn sound(&self) -> Result<(), StoreError> {
         self.is_sound.get_or_try_init(|| conditions::probe(self)).await.copied()
     }
 
-    /// Writes a small object without asking whether the condition will be kept.
+    /// Writes a small object with a condition, without retries and without first probing that the server enforces
+    /// conditions.
     async fn put_at_once(&self, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
         let url = || self.url(key);
         let put = |s3: Client| {
@@ -152,11 +154,12 @@ impl S3Store {
         }
     }
 
-    /// The size of an object that is there.
+    /// Returns an object's size, or `None` if it does not exist.
     async fn size_bytes(&self, key: &Key) -> Result<Option<u64>, StoreError> {
         match self.send(|s3| s3.head_object().bucket(&self.bucket.name).key(self.full(key.as_str())).send()).await {
             Ok(head) => Ok(Some(head.content_length.unwrap_or_default().unsigned_abs())),
-            // This is asked only where the bucket has answered a moment ago.
+            // A 404 means that the object is missing and not the bucket, because the caller has just had a response
+            // from the bucket.
             Err(error) if error.raw_response().is_some_and(|raw| raw.status().as_u16() == 404) => Ok(None),
             Err(error) => Err(to_read(GET, self.url(key.as_str()), error)),
         }
@@ -167,7 +170,7 @@ fn unversioned(object: String) -> StoreError {
     StoreError::Malformed { object, source: "S3 response has no ETag".into() }
 }
 
-/// The whole object's size, from `bytes 0-9/SIZE`.
+/// Parses the object's total size from a `Content-Range` value such as `bytes 0-9/SIZE`.
 fn total_bytes(range: &str) -> Option<u64> {
     range.rsplit_once('/')?.1.parse().ok()
 }
@@ -222,7 +225,7 @@ impl Store for S3Store {
                 if !(more && entries.is_empty()) {
                     return Ok(Page { entries, more });
                 }
-                // Nothing of this page is ours, or it has nothing at all.
+                // The page is empty or has no valid backup store keys, so fetch the next one.
                 let next = listed.next_continuation_token;
                 if next.is_none() || next == goes_on_by {
                     let source = "truncated S3 listing has no new continuation token".into();
@@ -249,12 +252,13 @@ impl Store for S3Store {
         Box::pin(async move {
             let first = span.start_bytes.min(BEYOND_ANY_BYTES);
             let length = span.length_bytes.unwrap_or(BEYOND_ANY_BYTES);
-            // No range is empty: of one byte nothing is read.
+            // An HTTP range cannot be empty. For length 0, request one byte and read none of it.
             let last = first.saturating_add(length.max(1) - 1);
             let get = |s3: Client| {
                 let get = s3.get_object().bucket(&self.bucket.name).key(self.full(key.as_str()));
                 let get = if span == Span::ALL { get } else { get.range(format!("bytes={first}-{last}")) };
-                // What is read like this bears digests of ours. The SDK can check nothing that was sent in parts, and would log that each time.
+                // Streamed objects carry e2d's own digests. The SDK cannot validate the checksum of a multipart object,
+                // and would log that on every download.
                 let unchecked =
                     Config::builder().response_checksum_validation(ResponseChecksumValidation::WhenRequired);
                 get.customize().config_override(unchecked).send()

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 const COMPLETE: &str = "autoscaling:CompleteLifecycleAction";
 const HEARTBEAT: &str = "autoscaling:RecordLifecycleActionHeartbeat";
 
-/// An instance's place in its group.
+/// An instance's Auto Scaling group and lifecycle state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Membership {
     /// The instance id.
@@ -30,9 +30,7 @@ pub enum Transition {
 /// A lifecycle hook.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Hook {
-    /// Its name.
     pub name: String,
-    /// Its transition.
     pub transition: Transition,
 }
 

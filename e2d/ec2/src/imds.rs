@@ -10,13 +10,9 @@ use serde::Deserialize;
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Identity {
-    /// The instance id.
     pub instance_id: String,
-    /// The account that owns it.
     pub account_id: String,
-    /// Its region.
     pub region: String,
-    /// Its availability zone.
     pub availability_zone: String,
 }
 

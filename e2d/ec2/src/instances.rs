@@ -25,19 +25,16 @@ const LOOKUP_TIMEOUT: Duration = Duration::from_secs(8);
 /// One EC2 instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Instance {
-    /// The instance id.
     pub id: String,
-    /// Its state.
     pub state: InstanceState,
     /// The private IPv4 and the IPv6 address of its primary interface.
     pub addresses: Vec<IpAddr>,
-    /// Its availability zone.
     pub zone: Option<String>,
     /// Where and when it was launched.
     pub launch: Option<LaunchInfo>,
 }
 
-/// The result of [`Client::lookup`]. EC2 does not list an id that is in neither field.
+/// The result of [`Client::lookup`]. An ID that is in neither field is unknown to EC2.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lookup {
     /// The instances that EC2 listed, in any state.

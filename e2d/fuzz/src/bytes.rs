@@ -7,8 +7,8 @@ use e2d_core::time::Moment;
 use e2d_gossip::{Engine, Input, Keyring, MAX_DATAGRAM_BYTES, MAX_FRAME_BYTES, Settings, Timing};
 use std::net::SocketAddr;
 
-/// Bytes of a stranger, as a datagram and as a frame: nobody gets to be known, and what is answered is no
-/// longer than what a packet may be.
+/// Feeds unauthenticated bytes to the gossip engine as a datagram and as a stream frame. The sender must not become a
+/// peer, and no response may exceed the frame limit.
 pub(crate) fn packet(bytes: &[u8]) {
     let settings = |keys| Settings {
         node: NodeId(1),
@@ -33,7 +33,7 @@ pub(crate) fn packet(bytes: &[u8]) {
     ensure(engine.items().next().is_none(), "item from an unauthenticated sender was accepted");
 }
 
-/// What a packet holds that somebody with the key has sealed: read, written and read again it is the same.
+/// Checks that the decrypted payload of an authenticated packet round-trips.
 pub(crate) fn payload(bytes: &[u8]) {
     let Some(written) = e2d_gossip::fuzz::payload(bytes) else { return };
     ensure(e2d_gossip::fuzz::payload(&written).as_ref() == Some(&written), "payload does not round-trip");

@@ -4,7 +4,7 @@ use crate::ensure;
 use e2d_pki::{Authority, Certificate, Leaf, PrivateKey};
 use rustls_pki_types::CertificateDer;
 
-/// A certificate in DER: what is read of it can be said, and asked for again.
+/// Checks that a parsed DER certificate can be formatted, and that its renewal specification has the same subject.
 pub(crate) fn certificate(bytes: &[u8]) {
     let Ok(found) = Certificate::parse(CertificateDer::from(bytes.to_vec())) else { return };
     ensure(found.der().as_ref() == bytes, "parsed certificate differs from the input");
@@ -14,7 +14,7 @@ pub(crate) fn certificate(bytes: &[u8]) {
     }
 }
 
-/// Text that may hold keys and certificates: a key that is taken can be written and read again.
+/// Parses PEM that may hold keys and certificates, and checks that an accepted key round-trips.
 pub(crate) fn pem(bytes: &[u8]) {
     let _ = Authority::from_pem(bytes, bytes);
     let Ok(key) = PrivateKey::from_pem(bytes) else { return };

@@ -30,7 +30,7 @@ pub(crate) fn said(bytes: &[u8]) {
     }
 }
 
-/// S22: whatever is refused names something, and says what to do.
+/// S22: a rejected configuration has at least one problem, and each problem has a message and a hint.
 fn explained(refused: &config::Refused) {
     ensure(!refused.problems.is_empty(), "configuration was rejected without a reason");
     for problem in &refused.problems {

@@ -8,10 +8,9 @@ mod certificates;
 mod configuration;
 mod objects;
 
-/// One target: its name, which is that of its corpus, and what it does.
+/// A fuzz target's name, which is also its corpus directory, and its function.
 pub type Target = (&'static str, fn(&[u8]));
 
-/// All of them.
 pub const TARGETS: [Target; 10] = [
     ("certificate", certificates::certificate),
     ("configuration", configuration::said),
@@ -25,13 +24,13 @@ pub const TARGETS: [Target; 10] = [
     ("word", objects::word),
 ];
 
-/// The target of a name.
+/// Returns the fuzz target with this name.
 #[must_use]
 pub fn target(name: &str) -> Option<fn(&[u8])> {
     TARGETS.iter().find(|(known, _)| *known == name).map(|(_, run)| *run)
 }
 
-/// Fails the target, with what it was about.
+/// Panics with the given message unless the invariant holds.
 fn ensure(holds: bool, what: &str) {
     assert!(holds, "{what}");
 }

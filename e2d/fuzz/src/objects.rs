@@ -8,30 +8,30 @@ use e2d_core::memory::{self, Identity, Recall, State};
 use e2d_core::word::Word;
 use std::io::Cursor;
 
-/// The largest database that is tried: enough for every structure, small enough to be quick.
+/// The size limit for database inputs: large enough for every bbolt structure, and small enough to be fast.
 const MAX_DATABASE_BYTES: usize = 256 * 1024;
 
-/// An archive's manifest.
+/// Checks that a snapshot manifest round-trips.
 pub(crate) fn manifest(bytes: &[u8]) {
     let Ok(archive) = Manifest::decode(bytes) else { return };
     let again = Manifest::decode(&archive.manifest.encode());
     ensure(again.is_ok_and(|again| again.manifest == archive.manifest), "manifest does not round-trip");
 }
 
-/// The lineage object.
+/// Checks that the lineage object round-trips.
 pub(crate) fn lineage(bytes: &[u8]) {
     let Ok((lineage, owner)) = Lineage::decode(bytes) else { return };
     let again = Lineage::decode(&lineage.encode(&owner));
     ensure(again == Ok((lineage, owner)), "lineage object does not round-trip");
 }
 
-/// A node's word about itself.
+/// Checks that gossiped node state round-trips.
 pub(crate) fn word(bytes: &[u8]) {
     let Ok(word) = Word::decode(bytes) else { return };
     ensure(Word::decode(&word.encode()) == Ok(word), "node state does not round-trip");
 }
 
-/// The three files of a node.
+/// Checks that a node's three local state files round-trip.
 pub(crate) fn memory(bytes: &[u8]) {
     if let Ok(identity) = memory::decode::<Identity>(bytes) {
         ensure(memory::decode(&memory::encode(&identity)) == Ok(identity), "identity does not round-trip");
@@ -44,7 +44,7 @@ pub(crate) fn memory(bytes: &[u8]) {
     }
 }
 
-/// An etcd database, as it is opened when an archive is verified.
+/// Opens the input as an etcd database, as snapshot verification does.
 pub(crate) fn database(bytes: &[u8]) {
     if bytes.len() <= MAX_DATABASE_BYTES
         && let Ok(mut database) = Database::open(Cursor::new(bytes))

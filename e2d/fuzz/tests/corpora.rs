@@ -19,7 +19,7 @@ fn nothing_in_a_corpus_does_any_harm() {
     }
 }
 
-/// Each corpus leads into its target: something in it is understood, so that what lies behind is reached.
+/// A corpus needs a valid input, or the fuzzer would rarely get past the parser's first checks.
 #[test]
 fn each_corpus_holds_something_that_is_understood() {
     let file = |path: &str| std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora").join(path)).unwrap();

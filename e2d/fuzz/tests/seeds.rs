@@ -85,7 +85,7 @@ fn word(place: Place) -> Word {
     }
 }
 
-/// The first packet of a node that looks for others.
+/// Returns the first packet that a node sends to its seeds.
 fn greeting() -> Vec<u8> {
     let settings = Settings {
         node: NodeId(2),
@@ -100,7 +100,7 @@ fn greeting() -> Vec<u8> {
     engine.handle(Moment::default(), Input::Seeds(seeds)).sends.remove(0).bytes.to_vec()
 }
 
-/// With `E2D_FUZZ_SEEDS` they are written anew, as after a change of a format.
+/// After a format change, set `E2D_FUZZ_SEEDS` to regenerate the seeds.
 #[test]
 fn seeds_are_what_the_writers_write() {
     let place = Place {

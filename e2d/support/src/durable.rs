@@ -20,9 +20,7 @@ const LOCK_TIMEOUT: Duration = Duration::from_mins(1);
 /// The owner of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner {
-    /// User ID.
     pub uid: u32,
-    /// Group ID.
     pub gid: u32,
 }
 

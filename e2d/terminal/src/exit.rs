@@ -7,23 +7,24 @@ use std::fmt::{self, Write as _};
 use std::io::{self, Write as _};
 use std::process::ExitCode;
 
-/// What the exit code says. The service is restarted on 1 and 75 only.
+/// A process exit code. The systemd units restart the service on 1 and 75, but not on 2 or 78.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exit {
-    /// Done.
+    /// 0: success.
     Done,
-    /// Failed.
+    /// 1: general failure.
     Failed,
-    /// An unknown flag or verb.
+    /// 2: an unknown flag or command.
     Usage,
-    /// Try again: what stands in the way may pass.
+    /// 75: a temporary failure, which a retry may resolve.
     TryAgain,
-    /// Never by itself: a bad value, a missing program or certificate, data of somebody else.
+    /// 78: a failure that needs an operator, such as an invalid value, a missing binary or certificate, or data that
+    /// belongs to someone else.
     BadConfiguration,
 }
 
 impl Exit {
-    /// The number: those above 2 are of `sysexits.h`, `EX_TEMPFAIL` and `EX_CONFIG`.
+    /// Returns the numeric code. 75 and 78 are `EX_TEMPFAIL` and `EX_CONFIG` from `sysexits.h`.
     #[must_use]
     pub fn code(self) -> u8 {
         match self {
@@ -36,26 +37,24 @@ impl Exit {
     }
 }
 
-/// Why the program ends without being done.
+/// The reason that a command did not complete.
 #[derive(Debug)]
 pub enum Failure {
-    /// The arguments were not understood, or asked for help, which is exit code 0.
+    /// A clap error: invalid arguments, or a request for help, which exits with 0.
     Usage(clap::Error),
-    /// Anything else.
+    /// Any other failure.
     Other {
-        /// Which exit code.
         exit: Exit,
-        /// All that went wrong, at least one thing.
+        /// The errors to report. There is at least one.
         complaints: Vec<Complaint>,
     },
 }
 
-/// Something that went wrong.
+/// An error and an optional hint for fixing it.
 #[derive(Debug)]
 pub struct Complaint {
-    /// What it is, with its sources.
     pub error: Box<dyn Error + Send + Sync>,
-    /// What the operator can do.
+    /// What the operator can do about the error.
     pub hint: Option<String>,
 }
 
@@ -79,22 +78,22 @@ impl Error for Coded {
 }
 
 impl Failure {
-    /// It failed (1), and there is no advice.
+    /// Returns a failure with exit code 1 and no hint.
     pub fn failed(error: impl Error + Send + Sync + 'static) -> Self {
         Self::boxed(Exit::Failed, Box::new(error), None)
     }
 
-    /// It failed (1), and `hint` says what the operator can do.
+    /// Returns a failure with exit code 1 and a hint for the operator.
     pub fn advise(error: impl Error + Send + Sync + 'static, hint: impl Into<String>) -> Self {
         Self::with_hint(Exit::Failed, error, hint)
     }
 
-    /// It ends with `exit`, and `hint` says what the operator can do.
+    /// Returns a failure with the given exit code and a hint for the operator.
     pub fn with_hint(exit: Exit, error: impl Error + Send + Sync + 'static, hint: impl Into<String>) -> Self {
         Self::boxed(exit, Box::new(error), Some(hint.into()))
     }
 
-    /// It ends with `exit` over an error of whatever type.
+    /// Returns a failure with the given exit code for a boxed error.
     #[must_use]
     pub fn boxed(exit: Exit, error: Box<dyn Error + Send + Sync>, hint: Option<String>) -> Self {
         Self::Other { exit, complaints: vec![Complaint { error, hint }] }
@@ -111,7 +110,6 @@ impl Failure {
         Self::Other { exit, complaints: complaints.into_iter().map(attach).collect() }
     }
 
-    /// The exit code.
     #[must_use]
     pub fn exit(&self) -> Exit {
         match self {
@@ -121,8 +119,8 @@ impl Failure {
         }
     }
 
-    /// The text for standard error, or for standard output if it was asked for by `--help`. Never coloured but for
-    /// what clap does on a terminal.
+    /// Formats the failure as plain text, for stderr or, in the case of `--help`, stdout. Only clap's own printing adds
+    /// colour.
     fn text(&self) -> String {
         let mut text = String::new();
         match self {
@@ -139,7 +137,7 @@ impl Failure {
     }
 }
 
-/// One error, its sources and its hint, each on lines of its own.
+/// Appends an error, its sources and its hint, each on its own line.
 fn complain(text: &mut String, error: &dyn Error, hint: Option<&str>) {
     let _ = writeln!(text, "error: {error}");
     for cause in e2d_support::error::sources(error) {
@@ -150,13 +148,13 @@ fn complain(text: &mut String, error: &dyn Error, hint: Option<&str>) {
     }
 }
 
-/// Prints why the program was not done, if so, and gives its exit code.
+/// Prints the failure, if any, and returns the process exit code.
 #[must_use]
 pub fn conclude(outcome: Result<(), Failure>) -> ExitCode {
     let Err(failure) = outcome else {
         return ExitCode::SUCCESS;
     };
-    // Nothing is left to be done when standard error itself is gone.
+    // There is nowhere to report a failure to write to stderr.
     let _ = match &failure {
         Failure::Usage(error) => error.print(),
         Failure::Other { .. } => io::stderr().lock().write_all(failure.text().as_bytes()),

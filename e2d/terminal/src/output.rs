@@ -18,12 +18,12 @@ pub enum Format {
     Json,
 }
 
-/// Writes data to standard output. A reader that has gone away, as `head` does, is no failure.
+/// Writes to stdout. A closed pipe, as when piping to `head`, is not an error.
 pub fn print(text: &str) -> Result<(), Failure> {
     offer(text).map(drop)
 }
 
-/// The same, and says whether anybody still reads.
+/// Writes to stdout. Returns `false` if the reader has closed the pipe.
 pub fn offer(text: &str) -> Result<bool, Failure> {
     let mut stdout = io::stdout().lock();
     match stdout.write_all(text.as_bytes()).and_then(|()| stdout.flush()) {
@@ -33,38 +33,37 @@ pub fn offer(text: &str) -> Result<bool, Failure> {
     }
 }
 
-/// Says something on standard error that is no error. Nobody may be there to read it.
+/// Writes an informational note to stderr, ignoring write errors.
 pub fn note(text: &str) {
     let _ = writeln!(io::stderr().lock(), "note: {text}");
 }
 
-/// Standard output took no more. What was done before stays done.
+/// Writing to stdout failed. Any changes that the command made remain in effect.
 #[derive(Debug, thiserror::Error)]
 #[error("failed to write to standard output")]
 pub struct OutputError(#[source] io::Error);
 
-/// A value as JSON, for standard output.
+/// Formats a value as pretty-printed JSON with a trailing newline.
 pub fn json(value: &impl serde::Serialize) -> Result<String, Failure> {
     serde_json::to_string_pretty(value)
         .map(|text| text + "\n")
         .map_err(|error| Failure::failed(error).reason(Code::OutputFailed))
 }
 
-/// Rows of text under headings, each column as wide as its widest cell.
+/// A text table in which each column is as wide as its widest cell.
 #[derive(Debug, Clone)]
 pub struct Table {
     rows: Vec<Vec<String>>,
 }
 
 impl Table {
-    /// A table with these headings, in capitals by convention.
+    /// Creates a table with these headings, which are uppercase by convention.
     #[must_use]
     pub fn new(headings: &[&str]) -> Self {
         Self { rows: vec![headings.iter().map(|heading| (*heading).to_owned()).collect()] }
     }
 
-    /// Adds a row. Control characters in a cell, which would move the cursor, are escaped; an empty cell is
-    /// shown as a dash.
+    /// Adds a row. Escapes control characters, which could move the cursor, and shows an empty cell as a dash.
     pub fn row(&mut self, cells: impl IntoIterator<Item = String>) {
         let cell = |cell: String| match cell {
             cell if cell.is_empty() => "-".to_owned(),
@@ -74,7 +73,7 @@ impl Table {
         self.rows.push(cells.into_iter().map(cell).collect());
     }
 
-    /// The text, each line ended, without spaces at the ends of lines.
+    /// Renders the table. Every line ends with a newline and has no trailing spaces.
     #[must_use]
     pub fn text(&self) -> String {
         let columns = self.rows.iter().map(Vec::len).max().unwrap_or(0);

@@ -3,7 +3,7 @@
 /// Returns the candidate closest to `text`, if at most a third of the characters differ.
 #[must_use]
 pub fn nearest<'a>(text: &str, candidates: impl Iterator<Item = &'a str>) -> Option<&'a str> {
-    // No key is that long, and the time grows with the length.
+    // No key is this long, and the cost of the edit distance grows with the length.
     if text.len() > 64 {
         return None;
     }

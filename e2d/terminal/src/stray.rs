@@ -7,7 +7,7 @@ use std::fmt;
 
 const QUOTES: [char; 7] = ['"', '\'', '`', '\u{2018}', '\u{2019}', '\u{201c}', '\u{201d}'];
 
-/// A part of a value that is unlikely to be meant. It displays as a predicate, such as "contains a comment".
+/// A part of a value that is probably unintended. It displays as a predicate, such as "contains a comment".
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stray {
     /// `value # comment`.
@@ -47,7 +47,7 @@ pub fn find(value: &str) -> Option<Stray> {
     }
 }
 
-/// Checks a line that a parser rejected for what pasting from a web page or document leaves behind.
+/// Checks a line that a parser rejected for artifacts of pasting from a web page or document.
 #[must_use]
 pub fn in_source_line(line: &str) -> Option<&'static str> {
     if line.starts_with("```") {

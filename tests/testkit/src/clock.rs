@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
-/// A `clock_gettime` that adds the seconds in the file `TEST_CLOCK` to the time of day.
+/// A `clock_gettime` that adds an offset to the wall clock. `TEST_CLOCK` names a file with the offset in seconds.
 const SOURCE: &str = r#"
 #define _GNU_SOURCE
 #include <fcntl.h>

@@ -9,29 +9,28 @@ use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// How long a complained-about line may be before it is cut, in characters.
+/// The number of characters at which a reported log line is truncated.
 const LONGEST_LINE: usize = 600;
 
-/// What a test announces. Starts with nothing.
+/// The warnings and errors that a test allows in the logs. Initially, none are allowed.
 #[derive(Clone, Debug, Default)]
 pub struct LogGate {
     allowed: BTreeMap<String, String>,
 }
 
-/// One message that nobody announced.
+/// A logged warning, error or panic that the test did not allow.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Complaint {
     /// `WARN`, `ERROR`, or `PANIC`.
     pub level: String,
-    /// The constant message, or the line that tells of a panic.
+    /// The constant log message, or the whole line for a panic.
     pub message: String,
-    /// How often it was logged in this file.
+    /// The number of occurrences in this file.
     pub times: usize,
-    /// The file.
     pub file: Utf8PathBuf,
-    /// The first such line, from 1.
+    /// The line number of the first occurrence, starting at 1.
     pub line: usize,
-    /// That line, cut to 600 characters.
+    /// The first occurrence, truncated to 600 characters.
     pub text: String,
 }
 
@@ -59,7 +58,7 @@ struct Fields {
 }
 
 impl LogGate {
-    /// A gate that lets no WARN and no ERROR through.
+    /// Returns a gate that allows no WARN or ERROR lines.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -67,18 +66,15 @@ impl LogGate {
 
     /// Allows any number of lines whose reason code or whole message equals `message`.
     ///
-    /// `because` is for the reader of the test.
+    /// `because` only documents the test.
     #[must_use]
     pub fn allow(mut self, message: &str, because: &str) -> Self {
         self.allowed.insert(message.into(), because.into());
         self
     }
 
-    /// Reads the files and fails when one of them holds something that was not announced.
-    ///
-    /// # Errors
-    ///
-    /// Names every such message once per file, with its first line. Or: a file could not be read.
+    /// Fails if the files contain a warning, error or panic that is not allowed. The error lists each such message once
+    /// per file, with its first occurrence.
     pub fn check(&self, files: impl IntoIterator<Item = Utf8PathBuf>) -> Result<()> {
         let mut complaints = Vec::new();
         for file in files {
@@ -92,7 +88,7 @@ impl LogGate {
         bail!("the logs hold what this test did not announce:\n{}", list.join("\n"));
     }
 
-    /// What `text`, read from `file`, holds that was not announced; each message once.
+    /// Returns each message in `text` that is not allowed, once. `file` is the path to report.
     #[must_use]
     pub fn scan(&self, file: &Utf8Path, text: &str) -> Vec<Complaint> {
         let mut complaints: Vec<Complaint> = Vec::new();
@@ -150,7 +146,7 @@ plain text with ERROR in it
         let gate = LogGate::new().allow("peer is silent", "it was killed");
         let complaints = gate.scan("n1.log".into(), LOG);
         assert_eq!(complaints.iter().map(|c| c.message.as_str()).collect::<Vec<_>>(), ["no archive can be read"]);
-        // Announcing is by the whole message: a part of it says nothing.
+        // Only the whole message matches, not a substring.
         assert_eq!(LogGate::new().allow("peer", "").scan("n1.log".into(), LOG).len(), 2);
     }
 

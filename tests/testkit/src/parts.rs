@@ -8,15 +8,15 @@ use camino::{Utf8Path, Utf8PathBuf};
 use std::fmt;
 use std::str::FromStr;
 
-/// Which of the folders has the Kubernetes that is tested.
+/// The variable that names the directory of the Kubernetes version under test.
 const KUBERNETES: &str = "E2D_TEST_KUBERNETES";
-/// The folder with one folder per part, for example `etcd-3.6`.
+/// The variable for the parts directory, which has one subdirectory per installed binary package, such as `etcd-3.6`.
 const PARTS: &str = "E2D_TEST_PARTS";
-/// The versions of etcd that tests of all versions cover: a comma list, for example `3.4,3.6`.
+/// The variable that lists the etcd versions for multi-version tests, such as `3.4,3.6`.
 const VERSIONS: &str = "E2D_TEST_ETCD_VERSIONS";
-/// The version of etcd of the stories that take minutes.
+/// The variable that selects the etcd version for scenarios that take minutes.
 const LONG_STORIES: &str = "E2D_TEST_LONG_STORIES";
-/// The e2d binary under test.
+/// The variable for the path of the e2d binary under test.
 const E2D: &str = "E2D_TEST_BIN";
 
 /// A minor version of etcd that e2d supports.
@@ -24,25 +24,18 @@ const E2D: &str = "E2D_TEST_BIN";
 pub enum EtcdVersion {
     /// 3.4, as Debian 12 packages it: `etcd` and `etcdctl`, and no `etcdutl`.
     V3_4,
-    /// 3.5.
     V3_5,
-    /// 3.6.
     V3_6,
-    /// 3.7.
     V3_7,
 }
 
 impl EtcdVersion {
-    /// All of them, oldest first.
+    /// All supported versions, oldest first.
     pub const ALL: [Self; 4] = [Self::V3_4, Self::V3_5, Self::V3_6, Self::V3_7];
-    /// The one that tests use which are not about versions.
+    /// The version for tests that do not depend on the etcd version.
     pub const DEFAULT: Self = Self::V3_6;
 
-    /// The versions to cover: those that `E2D_TEST_ETCD_VERSIONS` names, else all.
-    ///
-    /// # Errors
-    ///
-    /// The variable names something that is not a version.
+    /// Returns the versions to test: those listed in `E2D_TEST_ETCD_VERSIONS`, or else all.
     pub fn covered() -> Result<Vec<Self>> {
         match std::env::var(VERSIONS) {
             Ok(list) => Self::list(&list).with_context(|| format!("{VERSIONS}={list}")),
@@ -50,11 +43,7 @@ impl EtcdVersion {
         }
     }
 
-    /// The version for stories that take minutes: the one that `E2D_TEST_LONG_STORIES` names, else the default.
-    ///
-    /// # Errors
-    ///
-    /// The variable names something that is not a version.
+    /// Returns the version for scenarios that take minutes: `E2D_TEST_LONG_STORIES`, or else the default.
     pub fn of_long_stories() -> Result<Self> {
         std::env::var(LONG_STORIES).map_or(Ok(Self::DEFAULT), |text| text.parse().context(LONG_STORIES))
     }
@@ -84,19 +73,15 @@ impl FromStr for EtcdVersion {
     }
 }
 
-/// The folder of installed parts.
+/// The directory of external binaries that `cargo xtask parts` installs.
 #[derive(Clone, Debug)]
 pub struct Parts {
     folder: Utf8PathBuf,
 }
 
 impl Parts {
-    /// Takes the folder that `E2D_TEST_PARTS` names, else `parts` in e2d's cache folder: `E2D_CACHE`,
-    /// else `e2d` under `XDG_CACHE_HOME`, else under `~/.cache`.
-    ///
-    /// # Errors
-    ///
-    /// No variable is set, not even `HOME`.
+    /// Uses `E2D_TEST_PARTS`, or else `parts` in e2d's cache directory. That is the first of `$E2D_CACHE`,
+    /// `$XDG_CACHE_HOME/e2d` and `~/.cache/e2d` whose variable is set.
     pub fn locate() -> Result<Self> {
         let set = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
         let folder = set(PARTS)
@@ -106,11 +91,8 @@ impl Parts {
         Ok(Self { folder: folder.with_context(|| format!("neither {PARTS} nor HOME is set"))? })
     }
 
-    /// The folder that holds `etcd` and its companions of one version: what `--etcd-bin-dir` takes.
-    ///
-    /// # Errors
-    ///
-    /// It is not installed: names the folder and the command that installs it.
+    /// Returns the directory with the binaries of one etcd version, as passed to `--etcd-bin-dir`. If they are missing,
+    /// the error gives the install command.
     pub fn etcd(&self, version: EtcdVersion) -> Result<Utf8PathBuf> {
         let folder = self.folder.join(format!("etcd-{version}"));
         if !folder.join("etcd").is_file() {
@@ -119,11 +101,8 @@ impl Parts {
         Ok(folder)
     }
 
-    /// The folder of Kubernetes' programs, `kubectl` among them: of the newest, or of the one that `E2D_TEST_KUBERNETES` names.
-    ///
-    /// # Errors
-    ///
-    /// They are not installed: names the folder and the command that installs them.
+    /// Returns the directory with the Kubernetes binaries, including `kubectl`: the newest version, or the one in
+    /// `E2D_TEST_KUBERNETES`. If they are missing, the error gives the install command.
     pub fn kubernetes(&self) -> Result<Utf8PathBuf> {
         let name = std::env::var(KUBERNETES).unwrap_or_else(|_| "kubernetes".into());
         let folder = self.folder.join(&name);
@@ -133,11 +112,8 @@ impl Parts {
         Ok(folder)
     }
 
-    /// The disk of a machine with systemd and containerd. Nobody may change it.
-    ///
-    /// # Errors
-    ///
-    /// It is not there: names the folder and the command that makes it.
+    /// Returns the root file system of a test machine with systemd and containerd. Tests must not modify it. If it is
+    /// missing, the error gives the build command.
     pub fn machine(&self) -> Result<Utf8PathBuf> {
         let disk = self.folder.join("machine/root");
         if !disk.join("usr/share/busybox.tar").is_file() {
@@ -146,13 +122,10 @@ impl Parts {
         Ok(disk)
     }
 
-    /// A program that is a part of its own, such as `versitygw`.
-    ///
-    /// # Errors
-    ///
-    /// It is not installed: names the path and the command that installs it.
+    /// Returns the path of a binary that is installed as its own part, such as `versitygw`. If it is missing, the error
+    /// gives the install command.
     pub fn program(&self, name: &str) -> Result<Utf8PathBuf> {
-        // Python's programs are in an environment of their own.
+        // Python tools are installed in their own virtual environment.
         let part = name.strip_suffix("_server").unwrap_or(name);
         let folder = self.folder.join(part);
         let places = [folder.join(name), folder.join("env/bin").join(name)];
@@ -169,11 +142,8 @@ impl Parts {
         Ok(binary)
     }
 
-    /// The e2d binary under test: `E2D_TEST_BIN`, else the one built beside this test.
-    ///
-    /// # Errors
-    ///
-    /// It is not there: names the path and the command that builds it.
+    /// Returns the e2d binary under test: `E2D_TEST_BIN`, or else the one in this test's target directory. If it is
+    /// missing, the error gives the build command.
     pub fn e2d() -> Result<Utf8PathBuf> {
         let binary = if let Ok(path) = std::env::var(E2D) {
             Utf8PathBuf::from(path)
@@ -188,7 +158,7 @@ impl Parts {
     }
 }
 
-/// `target/debug/deps/name-hash` has its binaries in `target/debug`.
+/// Maps a test executable such as `target/debug/deps/name-hash` to `target/debug/e2d`.
 fn beside(test: &Utf8Path) -> Option<Utf8PathBuf> {
     let deps = test.parent().filter(|folder| folder.file_name() == Some("deps"))?;
     Some(deps.parent()?.join("e2d"))

@@ -12,10 +12,10 @@ use std::time::Duration;
 
 pub use rustix::process::Signal;
 
-/// How long the threads of a process may take to stop.
+/// How long a process's threads may take to stop after SIGSTOP.
 const STOPS_WITHIN: Duration = Duration::from_secs(10);
 
-/// A child with all its output in one file.
+/// A child process whose stdout and stderr go to one log file.
 #[derive(Debug)]
 pub struct Process {
     name: String,
@@ -24,12 +24,7 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts `command` with its output appended to `log`: a process of the same name that is started
-    /// again goes on in the same file.
-    ///
-    /// # Errors
-    ///
-    /// The log could not be opened or the program not started: names both.
+    /// Starts `command` and appends its output to `log`, so a restarted process continues in the same file.
     pub fn spawn(name: &str, command: &mut Command, log: &Utf8Path) -> Result<Self> {
         let file = fs_err::OpenOptions::new().create(true).append(true).open(log)?.into_parts().0;
         let child = command
@@ -41,28 +36,23 @@ impl Process {
         Ok(Self { name: name.into(), child, log: log.into() })
     }
 
-    /// What the test calls it.
+    /// Returns the name that the test gave the process.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// Its process id.
     #[must_use]
     pub fn pid(&self) -> u32 {
         self.child.id()
     }
 
-    /// Everything it has written so far, and what earlier processes of its name wrote.
-    ///
-    /// # Errors
-    ///
-    /// The file could not be read.
+    /// Returns the whole log, including the output of earlier processes with the same name.
     pub fn log(&self) -> Result<String> {
         Ok(String::from_utf8_lossy(&fs_err::read(&self.log)?).into_owned())
     }
 
-    /// The last line that it wrote: the status of a wait.
+    /// Returns the process name and its last log line, for use as the status of a wait.
     #[must_use]
     pub fn last_line(&self) -> String {
         let log = self.log().unwrap_or_default();
@@ -70,31 +60,18 @@ impl Process {
         format!("{}: {line}", self.name)
     }
 
-    /// How it ended, or `None` while it runs.
-    ///
-    /// # Errors
-    ///
-    /// The kernel does not know it.
+    /// Returns the exit status, or `None` if the process is still running.
     pub fn ended(&mut self) -> Result<Option<ExitStatus>> {
         self.child.try_wait().with_context(|| format!("cannot ask after {}", self.name))
     }
 
-    /// Waits for its end.
-    ///
-    /// # Errors
-    ///
-    /// It still runs at the deadline: names it and its last line.
+    /// Waits for the process to exit. On timeout, the error includes its name and last log line.
     pub fn wait(&mut self, deadline: Duration) -> Result<ExitStatus> {
         let what = format!("{} to end", self.name);
         wait_for(deadline, &what, || self.ended()?.with_context(|| self.last_line()))
     }
 
-    /// Sends any signal. Nothing is sent to a process that has ended and was asked after: its number
-    /// may be another's by now.
-    ///
-    /// # Errors
-    ///
-    /// It has ended, or the kernel refused.
+    /// Sends a signal. Fails if the process has exited, because once it is reaped its PID may be reused.
     pub fn signal(&mut self, signal: Signal) -> Result<()> {
         if let Some(status) = self.ended()? {
             anyhow::bail!("{} has ended: {status}", self.name);
@@ -103,38 +80,27 @@ impl Process {
         kill_process(pid, signal).with_context(|| format!("cannot send {signal:?} to {}", self.name))
     }
 
-    /// Kills it at once (SIGKILL) and waits until it is gone. It has no chance to tidy up; its own
-    /// children live on.
+    /// Sends SIGKILL and waits for the process to exit. Its children keep running.
     ///
-    /// # Errors
-    ///
-    /// It had ended before, so that the test's story is not what happened.
+    /// Fails if it had already exited, because the scenario then did not run as the test intended.
     pub fn kill(&mut self) -> Result<()> {
         self.signal(Signal::KILL)?;
         self.child.wait().map(drop).with_context(|| format!("cannot wait for {}", self.name))
     }
 
-    /// Asks it to stop (SIGTERM).
-    ///
-    /// # Errors
-    ///
-    /// As [`Process::signal`].
+    /// Sends SIGTERM.
     pub fn terminate(&mut self) -> Result<()> {
         self.signal(Signal::TERM)
     }
 
-    /// Freezes it (SIGSTOP): it holds its sockets and locks, and does nothing from now on.
-    ///
-    /// # Errors
-    ///
-    /// As [`Process::signal`], or a thread of it goes on.
+    /// Sends SIGSTOP and waits until all threads have stopped. The process keeps its sockets and locks.
     pub fn freeze(&mut self) -> Result<()> {
         self.signal(Signal::STOP)?;
         let threads = format!("/proc/{}/task", self.pid());
         wait_for(STOPS_WITHIN, &format!("{} to freeze", self.name), || -> Result<()> {
             for thread in fs_err::read_dir(&threads)? {
                 let stat = fs_err::read_to_string(thread?.path().join("stat"))?;
-                // The name before it may hold anything.
+                // The command name precedes the state and may contain any character, so split from the right.
                 let state = stat.rsplit_once(") ").map_or("", |(_, rest)| rest);
                 ensure!(state.starts_with('T'), "a thread is in state {state:.1}");
             }
@@ -142,11 +108,7 @@ impl Process {
         })
     }
 
-    /// Lets a frozen process go on (SIGCONT).
-    ///
-    /// # Errors
-    ///
-    /// As [`Process::signal`].
+    /// Resumes a frozen process with SIGCONT.
     pub fn thaw(&mut self) -> Result<()> {
         self.signal(Signal::CONT)
     }
@@ -154,7 +116,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        // Both fail only when it has ended already.
+        // Both calls fail only if the process has already exited.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -21,41 +21,41 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio_stream::wrappers::ReceiverStream;
 
-/// How long the beginning of a body takes to leave.
+/// The time allowed for a partial body to be flushed before the connection is reset.
 const FLUSHED_WITHIN: Duration = Duration::from_millis(200);
 
-/// What becomes of one request.
+/// What the proxy does with one request.
 #[derive(Clone, Debug)]
 pub enum Fate {
-    /// It goes through.
+    /// Forward the request.
     Pass,
-    /// It goes through after a while.
+    /// Forward the request after this delay.
     Late(Duration),
-    /// It goes through without its conditions, as to a server that does not know them.
+    /// Strip `If-Match` and `If-None-Match`, to simulate a server that ignores them.
     Unconditional,
-    /// It never reaches the server, and is answered with this status.
+    /// Respond with this status and an empty body, without forwarding.
     Refused(u16),
-    /// The proxy answers it with this status, these headers and this body.
+    /// Respond with this status, these headers and this body, without forwarding.
     Answered(u16, &'static [(&'static str, &'static str)], &'static str),
-    /// It never reaches the server, and the connection breaks.
+    /// Close the connection without forwarding.
     Unheard,
-    /// Half of its body reaches the server, and the connection breaks.
+    /// Forward half of the request body, then close the connection.
     Halved,
-    /// The server does what it says, and the answer is lost.
+    /// Forward the request, but drop the response.
     Unanswered,
-    /// The answer breaks off after this many bytes of its body.
+    /// Close the connection after this many bytes of the response body.
     Cut(usize),
-    /// The answer comes this slowly, in bytes per second.
+    /// Limit the response to this many bytes per second.
     Slow(usize),
-    /// Another server answers it, for example one that still has what was there before.
+    /// Forward to another server, for example one with stale data.
     Elsewhere(SocketAddr),
-    /// It stops before the server hears of it, until it is let go.
+    /// Block the request before forwarding it, until the barrier is released.
     Held(Arc<Hold>),
-    /// The server does what it says, and the answer stops until it is let go.
+    /// Forward the request, then block the response until the barrier is released.
     HeldBack(Arc<Hold>),
 }
 
-/// Where requests stop.
+/// Blocks requests or responses in the proxy until the test releases them.
 #[derive(Debug, Default)]
 pub struct Hold {
     is_reached: AtomicBool,
@@ -63,20 +63,20 @@ pub struct Hold {
 }
 
 impl Hold {
-    /// Whether a request is there, or was.
+    /// Returns whether any request has reached the barrier.
     #[must_use]
     pub fn is_reached(&self) -> bool {
         self.is_reached.load(Ordering::Acquire)
     }
 
-    /// Lets all go on that are there, and all that come.
+    /// Releases all waiting and future requests.
     pub fn let_go(&self) {
         self.is_open.send_replace(true);
     }
 
     async fn stop(&self) {
         self.is_reached.store(true, Ordering::Release);
-        // The sender is this value's own.
+        // Cannot fail, because `self` owns the sender.
         let _ = self.is_open.subscribe().wait_for(|is_open| *is_open).await;
     }
 }
@@ -84,7 +84,7 @@ impl Hold {
 type Body = BoxBody<Bytes, std::io::Error>;
 type Judge = Arc<dyn Fn(&Request<Incoming>) -> Fate + Send + Sync>;
 
-/// A proxy on a thread of its own. It ends with the value.
+/// A proxy that runs on its own thread and stops on drop.
 pub struct Proxy {
     address: SocketAddr,
     judge: Arc<Mutex<Judge>>,
@@ -99,11 +99,7 @@ impl fmt::Debug for Proxy {
 }
 
 impl Proxy {
-    /// Starts one in front of a server, on loopback or on a machine of a network. It lets everything through.
-    ///
-    /// # Errors
-    ///
-    /// There is no port.
+    /// Starts a proxy for `server`, on loopback or in the given namespace. It initially forwards all requests.
     pub fn start(server: SocketAddr, machine: Option<&Namespace>) -> Result<Self> {
         let door = machine.map(Namespace::door).transpose()?;
         let host = machine.map_or(Ipv4Addr::LOCALHOST, Namespace::address);
@@ -112,7 +108,8 @@ impl Proxy {
         let (told, listening) = std::sync::mpsc::channel();
         let judged_by = judge.clone();
         let thread = std::thread::spawn(move || -> Result<()> {
-            // Before there is a runtime: sockets belong to where the thread is that opens them.
+            // Enter the namespace before creating the runtime, because a socket belongs to the namespace of the thread
+            // that opens it.
             door.map(|door| door.enter()).transpose()?;
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             runtime.block_on(async move {
@@ -134,19 +131,19 @@ impl Proxy {
         Ok(Self { address, judge, over: Some(over), thread: Some(thread) })
     }
 
-    /// Starts one on loopback without a server behind it. It answers 404 until it gets a judge.
+    /// Starts a proxy on loopback with no server behind it. It responds with 404 until a handler is set.
     pub fn mock() -> Result<Self> {
         let mock = Self::start((Ipv4Addr::LOCALHOST, 0).into(), None)?;
         mock.judge(|_| Fate::Refused(404));
         Ok(mock)
     }
 
-    /// From now on this is asked about each request, in place of what was asked before.
+    /// Replaces the function that chooses the action for each request.
     pub fn judge(&self, judge: impl Fn(&Request<Incoming>) -> Fate + Send + Sync + 'static) {
         *self.judge.lock().unwrap_or_else(PoisonError::into_inner) = Arc::new(judge);
     }
 
-    /// Where it listens, as a URL.
+    /// Returns the proxy's URL.
     #[must_use]
     pub fn endpoint(&self) -> String {
         format!("http://{}", self.address)
@@ -157,7 +154,7 @@ impl Drop for Proxy {
     fn drop(&mut self) {
         drop(self.over.take());
         if let Some(thread) = self.thread.take() {
-            // What went wrong there was seen by whoever asked.
+            // A failure of the proxy thread has already surfaced as failed requests.
             let _ = thread.join();
         }
     }
@@ -172,7 +169,7 @@ async fn serve(listener: TcpListener, server: SocketAddr, judge: Arc<Mutex<Judge
                 let fate = judge(&request);
                 async move { tokio::spawn(pass(server, fate, request)).await? }
             });
-            // An answer that is lost is an error here, and on purpose.
+            // A dropped response deliberately makes the connection fail, so ignore the error.
             let _ = hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), pass).await;
         });
     }
@@ -183,7 +180,7 @@ async fn pass(server: SocketAddr, fate: Fate, request: Request<Incoming>) -> Res
     if let Fate::Unheard = fate {
         bail!("this line is cut");
     }
-    // The whole request is taken, as a server does that answers.
+    // Read the whole request first, as a real server does before it responds.
     let body = body.collect().await?.to_bytes();
     let mut to = server;
     match &fate {
@@ -229,19 +226,19 @@ fn whole(bytes: Bytes) -> Body {
     Full::new(bytes).map_err(|never| match never {}).boxed()
 }
 
-/// A body that breaks off behind these bytes.
+/// Returns a body that fails with a connection reset after these bytes.
 fn broken(bytes: Bytes) -> Body {
     let (pieces, stream) = mpsc::channel(1);
     tokio::spawn(async move {
         let _ = pieces.send(Ok(Frame::data(bytes))).await;
-        // What is not on its way yet would be lost as well.
+        // Wait for the bytes to be flushed, or the reset would discard them too.
         tokio::time::sleep(FLUSHED_WITHIN).await;
         let _ = pieces.send(Err(std::io::ErrorKind::ConnectionReset.into())).await;
     });
     StreamBody::new(ReceiverStream::new(stream)).boxed()
 }
 
-/// A body that takes its time.
+/// Returns a body that is sent at a limited rate.
 fn slow(mut bytes: Bytes, bytes_per_second: usize) -> Body {
     let (pieces, stream) = mpsc::channel(1);
     tokio::spawn(async move {

@@ -1,6 +1,6 @@
 //! Extracts shell commands from a Markdown page.
 
-/// The commands of a runbook, block by block.
+/// Returns the content of each fenced `sh` code block in a runbook.
 #[must_use]
 pub fn blocks(runbook: &'static str) -> Vec<&'static str> {
     let opened = runbook.split("\n```sh\n").skip(1);

@@ -13,32 +13,28 @@ use std::process::Command;
 use std::sync::atomic::{AtomicU8, Ordering};
 use std::time::Duration;
 
-/// Long enough for a Python program on a busy machine.
+/// Long enough for a Python server on a busy machine.
 const PATIENCE: Duration = Duration::from_mins(1);
-/// Where a server listens on a machine of its own.
+/// The port of a server that runs in its own network namespace.
 const PORT: u16 = 9000;
 
-/// One server with one bucket.
+/// An S3-compatible server with one bucket.
 #[derive(Debug)]
 pub struct S3Server {
-    /// The server, to be frozen or killed.
+    /// The server process, which tests can freeze or kill.
     pub process: Process,
     address: SocketAddr,
 }
 
 impl S3Server {
-    /// The bucket that is there.
+    /// The name of the existing bucket.
     pub const BUCKET: &str = "store";
-    /// An access key that every server takes.
+    /// An access key ID that all test servers accept.
     pub const KEY: &str = "e2d";
-    /// Its secret.
+    /// The secret of that access key.
     pub const SECRET: &str = "e2d-secret";
 
-    /// Starts versitygw on loopback, or on a machine of a network. Objects are files in `root`, below the name of the bucket.
-    ///
-    /// # Errors
-    ///
-    /// It is not installed, or does not answer.
+    /// Starts versitygw on loopback or in the given namespace. It stores objects as files under `root/BUCKET`.
     pub fn versitygw(scratch: &Scratch, root: &Utf8Path, machine: Option<&Namespace>) -> Result<Self> {
         fs_err::create_dir_all(root.join(Self::BUCKET))?;
         let program = Parts::locate()?.program("versitygw")?;
@@ -49,11 +45,7 @@ impl S3Server {
         Self::start(scratch, "versitygw", &mut command, address, machine)
     }
 
-    /// Starts moto on loopback. It forgets everything when it ends.
-    ///
-    /// # Errors
-    ///
-    /// It is not installed, or does not answer.
+    /// Starts moto on loopback. It keeps all data in memory.
     pub fn moto(scratch: &Scratch) -> Result<Self> {
         Self::moto_with(scratch, &[])
     }
@@ -70,11 +62,7 @@ impl S3Server {
         Ok(server)
     }
 
-    /// Makes a key in moto's KMS: its ARN.
-    ///
-    /// # Errors
-    ///
-    /// This is no moto, or it does not answer.
+    /// Creates a key in moto's KMS and returns its ARN. Works only on a moto server.
     pub fn kms_key(&self) -> Result<String> {
         let answer = self.kms("CreateKey", "{}")?;
         let arn = answer.split("\"Arn\": \"").nth(1).and_then(|rest| rest.split('"').next());
@@ -83,7 +71,7 @@ impl S3Server {
 
     /// Calls moto's KMS with a JSON body and returns the HTTP response. The SDK cannot parse some of moto's responses.
     pub fn kms(&self, operation: &str, body: &str) -> Result<String> {
-        // moto looks for the service in the signature, and not at the signature.
+        // moto reads the service name from the credential scope, but does not verify the signature.
         let scope = "Credential=e2d/20260101/us-east-1/kms/aws4_request, SignedHeaders=host, Signature=0";
         let head = [
             "POST / HTTP/1.1",
@@ -117,19 +105,18 @@ impl S3Server {
         Ok(Self { process, address })
     }
 
-    /// Where it is.
     #[must_use]
     pub fn address(&self) -> SocketAddr {
         self.address
     }
 
-    /// Where it is, as a URL.
+    /// Returns the server's URL.
     #[must_use]
     pub fn endpoint(&self) -> String {
         format!("http://{}", self.address)
     }
 
-    /// The variables by which AWS's tools find it.
+    /// Returns the environment variables that point AWS clients at this server.
     #[must_use]
     pub fn environment(&self) -> [(&'static str, String); 3] {
         let text = str::to_owned;
@@ -156,12 +143,12 @@ fn address(machine: Option<&Namespace>) -> Result<SocketAddr> {
     Ok(TcpListener::bind((ip, 0))?.local_addr()?)
 }
 
-/// Asks for something without a signature.
+/// Sends an unsigned request without a body.
 fn ask(address: SocketAddr, request: &str) -> Result<String> {
     tell(address, &format!("{request} HTTP/1.1"), "")
 }
 
-/// Sends a request that begins like this, and gives the whole answer.
+/// Sends an HTTP request that starts with `head`, and returns the whole response.
 fn tell(address: SocketAddr, head: &str, body: &str) -> Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1))?;
     // moto imports a service's code on the first request for it.

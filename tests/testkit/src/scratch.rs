@@ -8,12 +8,12 @@ use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
-/// Where such folders are made, instead of the system's temporary folder.
+/// The variable that overrides the system's temporary directory as the parent of scratch directories.
 const BASE: &str = "E2D_TEST_SCRATCH";
 /// How many of each log's last lines a failure prints.
 const TAIL_LINES: usize = 15;
 
-/// A folder of this test, mode 0700.
+/// A test's temporary directory, with mode 0700.
 #[derive(Debug)]
 pub struct Scratch {
     folder: Utf8PathBuf,
@@ -21,38 +21,25 @@ pub struct Scratch {
 }
 
 impl Scratch {
-    /// Makes an empty folder whose name starts with `test`.
-    ///
-    /// # Errors
-    ///
-    /// It could not be made.
+    /// Creates an empty directory whose name starts with `e2d-` and `test`.
     pub fn new(test: &str) -> Result<Self> {
         let base = std::env::var_os(BASE).map_or_else(std::env::temp_dir, Into::into);
         let folder = tempfile::Builder::new().prefix(&format!("e2d-{test}-")).tempdir_in(base)?.keep();
         Ok(Self { folder: folder.try_into()?, passed: false })
     }
 
-    /// The folder.
     #[must_use]
     pub fn path(&self) -> &Utf8Path {
         &self.folder
     }
 
-    /// Starts a process that logs to `<name>.log` in this folder.
-    ///
-    /// # Errors
-    ///
-    /// As [`Process::spawn`].
+    /// Starts a process that logs to `<name>.log` in this directory.
     pub fn spawn(&self, name: &str, command: &mut Command) -> Result<Process> {
         Process::spawn(name, command, &self.folder.join(format!("{name}.log")))
     }
 
-    /// Ends a test that went well, so far: holds every `*.log` at the top of the folder against `gate`,
-    /// then removes the folder.
-    ///
-    /// # Errors
-    ///
-    /// A log holds a line that nobody announced: names each. The folder stays.
+    /// Finishes a successful test: checks each top-level `*.log` file against `gate`, then removes the directory. If a
+    /// log has an unexpected message, fails and keeps the directory.
     pub fn passed(mut self, gate: &LogGate) -> Result<()> {
         gate.check(self.logs()?)?;
         fs_err::remove_dir_all(&self.folder)?;

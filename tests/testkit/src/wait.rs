@@ -6,19 +6,15 @@ use anyhow::{Result, anyhow};
 use std::fmt::Display;
 use std::time::{Duration, Instant};
 
-/// The pause before the second look; it doubles up to [`LONGEST_PAUSE`].
+/// The delay before the second poll. It doubles up to [`LONGEST_PAUSE`].
 const FIRST_PAUSE: Duration = Duration::from_millis(5);
 const LONGEST_PAUSE: Duration = Duration::from_millis(200);
 
-/// Asks `probe` until it answers `Ok`, and returns that answer.
+/// Polls `probe` until it returns `Ok`, and returns that value.
 ///
-/// `Err` is the status for the moment: a sentence, or an error on the way to an answer. The probe is
-/// asked at least once, and once more at the deadline. It is not interrupted: a probe that may hang
-/// needs a deadline of its own, or [`wait_for_async`].
-///
-/// # Errors
-///
-/// Past the deadline: names `what`, the deadline and the last status.
+/// An `Err` is the current status. On timeout, the error includes `what`, the timeout and the last status. The probe
+/// runs at least once, and once more at the deadline. It is never interrupted, so a probe that may hang needs its own
+/// timeout or [`wait_for_async`].
 pub fn wait_for<T, S: Display>(deadline: Duration, what: &str, mut probe: impl FnMut() -> Result<T, S>) -> Result<T> {
     let end = Instant::now() + deadline;
     let mut pause = FIRST_PAUSE;
@@ -34,11 +30,7 @@ pub fn wait_for<T, S: Display>(deadline: Duration, what: &str, mut probe: impl F
     }
 }
 
-/// [`wait_for`] for a probe that awaits. A probe that hangs is cut off at the deadline.
-///
-/// # Errors
-///
-/// Past the deadline: names `what`, the deadline and the last status.
+/// Like [`wait_for`], for an async probe. A probe that hangs is cancelled at the deadline.
 pub async fn wait_for_async<T, S: Display>(
     deadline: Duration,
     what: &str,

@@ -9,12 +9,12 @@ use std::net::{SocketAddr, UdpSocket};
 use std::process::Command;
 use std::time::Duration;
 
-/// Generous: nothing here waits that long unless it fails.
+/// Only a failing test waits this long.
 const DEADLINE: Duration = Duration::from_secs(20);
 const PORT: u16 = 2380;
 const OTHER_PORT: u16 = 7980;
 
-/// A UDP socket on machine `number`.
+/// Binds a UDP socket on machine `number`.
 fn socket(network: &Network, number: u8, port: u16) -> Result<UdpSocket> {
     let node = network.node(number);
     let socket = node.inside(|| UdpSocket::bind((node.address(), port)))??;
@@ -27,7 +27,7 @@ fn send(from: &UdpSocket, to: &UdpSocket, text: &str) -> Result<()> {
     Ok(())
 }
 
-/// The next packet that arrives.
+/// Receives the next packet.
 fn next(socket: &UdpSocket) -> Result<String> {
     let mut buffer = [0; 64];
     let (length, _): (usize, SocketAddr) = socket.recv_from(&mut buffer)?;
@@ -111,7 +111,7 @@ fn a_command_runs_on_its_machine() -> Result<()> {
     Ok(())
 }
 
-/// What the machine that runs the tests has of its own, without counters and clocks.
+/// Returns the host's links, addresses, routes and firewall rules, without counters or timers.
 fn own_network() -> Result<String> {
     let mut all = String::new();
     for command in ["ip -br link", "ip -br addr", "ip route", "ip rule", "nft -s list ruleset"] {
@@ -158,7 +158,7 @@ fn still_running() -> std::io::Error {
     std::io::Error::other("it runs")
 }
 
-/// Waits until a process that was started for another machine is there: until then it is one of this machine's.
+/// Waits until a process started with `nsenter` has left the host's network namespace.
 fn enters(pid: u32) -> Result<()> {
     let own = std::fs::read_link("/proc/self/ns/net")?;
     wait_for(DEADLINE, "the process to enter", || -> Result<()> {
@@ -169,7 +169,7 @@ fn enters(pid: u32) -> Result<()> {
 
 #[test]
 fn what_a_killed_test_left_is_swept() -> Result<()> {
-    // Its test is alive until all is set up: tests that run beside this one sweep too.
+    // Keep the owner alive until setup is complete, because concurrent tests also sweep.
     let mut test = Command::new("sleep").arg("600").spawn()?;
     let stale = format!("e2d{}-1-hub", test.id());
     let foreign = format!("other{}-1", std::process::id());
@@ -197,7 +197,7 @@ fn a_process_of_a_machine_is_reached_from_the_hub_only_by_its_address() -> Resul
     let listener = network.node(1).inside(|| std::net::TcpListener::bind("10.77.0.1:2379"))??;
     let target: SocketAddr = listener.local_addr()?;
     network.node(Network::HUB).inside(|| std::net::TcpStream::connect_timeout(&target, DEADLINE))??;
-    // The same address from the machine's own network leads elsewhere, or nowhere.
+    // Check the source address: from the host's network, the same destination would lead elsewhere or nowhere.
     let (_, from) = listener.accept()?;
     assert_eq!(from.ip().to_string(), "10.77.0.254");
     scratch.passed(&e2d_testkit::LogGate::new())

@@ -14,7 +14,7 @@ fn shell(script: &str) -> Command {
     command
 }
 
-/// The kernel's letter for what the process does: `S` sleeps, `T` is stopped.
+/// Returns the process state from `/proc`: `S` for sleeping, `T` for stopped.
 fn state(process: &Process) -> Result<char> {
     let stat = std::fs::read_to_string(format!("/proc/{}/stat", process.pid()))?;
     let (_, after_name) = stat.rsplit_once(')').context("no name in stat")?;

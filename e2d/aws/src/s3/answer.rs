@@ -17,7 +17,7 @@ pub(super) const REPLACE: &str = "s3:PutObject and s3:GetObject";
 pub(super) const LIST: &str = "s3:ListBucket";
 pub(super) const DELETE: &str = "s3:DeleteObject";
 
-/// What the server said, for people.
+/// An S3 error response, for display.
 #[derive(Debug)]
 struct Answer {
     status: u16,
@@ -42,7 +42,7 @@ pub(super) fn is_missing<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
     error.code() == Some("NoSuchKey")
 }
 
-/// A read failed: nothing was learned.
+/// Classifies a failed read. A transient failure becomes `Unreachable`, which says nothing about the object.
 pub(super) fn to_read<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
@@ -50,7 +50,8 @@ where
     sort(action, object, error, |object, source| StoreError::Unreachable { object, source })
 }
 
-/// A write failed: what was not answered for good may have taken place, or may still do so.
+/// Classifies a failed write. Without a definitive response, the write may have taken effect or may still do so, which
+/// is `Ambiguous`.
 pub(super) fn to_write<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
@@ -84,8 +85,8 @@ where
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
         (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") => StoreError::Denied { object, source },
         (507, _) | (_, "QuotaExceeded" | "XMinioStorageFull") => StoreError::Full { object, source },
-        // 409: another writer was there at the same time, and who won is to be seen.
-        // Where an object is made of parts, a failure may come behind a status that promised none.
+        // 409 means a concurrent write, and only a read can show which one won. `CompleteMultipartUpload` can report an
+        // error in the body of a 200 response.
         (408 | 409 | 429 | 500.., _)
         | (_, "RequestTimeout" | "NoSuchUpload" | "InternalError" | "ServiceUnavailable") => unknown(object, source),
         _ if is_transient(&error) => unknown(object, source),

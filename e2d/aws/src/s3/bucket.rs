@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// A folder in a bucket, or the whole bucket. Nobody has been asked about it yet.
+/// An S3 bucket name and an optional key prefix. Only the syntax has been checked.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bucket {
     pub(super) name: String,
@@ -10,13 +10,13 @@ pub struct Bucket {
     pub(super) prefix: String,
 }
 
-/// Why a text names no place in a bucket.
+/// An invalid bucket name or prefix.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidBucket {
-    /// The name breaks S3's rules.
+    /// The name violates S3's bucket naming rules.
     #[error("bucket name must be 3 to 63 lowercase letters, digits, dots and hyphens")]
     Name,
-    /// The place in the bucket cannot be a folder's.
+    /// The prefix is too long, or is not a sequence of valid path components.
     #[error("prefix must be at most 400 bytes of valid path components separated by single slashes")]
     Prefix,
     /// The name is that of a directory bucket, or of an access point for one.
@@ -25,11 +25,10 @@ pub enum InvalidBucket {
 }
 
 impl Bucket {
-    /// Takes what follows `s3://`: `BUCKET`, `BUCKET/` or `BUCKET/FOLDER/`, the last slash left out or not.
+    /// Parses the part of a URL after `s3://`: `BUCKET` or `BUCKET/PREFIX`, with an optional trailing slash.
     ///
-    /// # Errors
-    ///
-    /// It breaks a rule of S3 ([names]) or would clash with the keys below it.
+    /// Fails if the name violates S3's [naming rules][names], or if the prefix cannot be combined with the keys under
+    /// it.
     ///
     /// [names]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/bucketnamingrules.html
     pub fn new(place: &str) -> Result<Self, InvalidBucket> {
@@ -52,20 +51,19 @@ impl Bucket {
 }
 
 impl Bucket {
-    /// The name of the bucket.
     #[must_use]
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// What the keys of all objects in it begin with: empty, or a folder with its slash.
+    /// Returns the prefix of all the store's keys. It is empty or ends with a slash.
     #[must_use]
     pub fn prefix(&self) -> &str {
         &self.prefix
     }
 }
 
-/// `s3://BUCKET/FOLDER/`.
+/// Formats as `s3://BUCKET/PREFIX/`.
 impl fmt::Display for Bucket {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "s3://{}/{}", self.name, self.prefix)

@@ -10,14 +10,14 @@ use e2d_backup::store::{Condition, StoreError, Version};
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::{SystemTime, UNIX_EPOCH};
 
-/// How these objects are called. A name that begins with a dot is no key, so that no list of the store shows it.
+/// The name prefix of probe objects. A name that starts with a dot is not a valid store key, so listings omit it.
 const NAME: &str = ".probe";
-/// More than a probe object ever holds.
+/// The read limit for a probe object, which is always smaller.
 const MAX_BYTES: usize = 16;
-/// The version of no object.
+/// An `ETag` that no object has.
 const STRANGE: &str = "\"00000000000000000000000000000000\"";
 
-/// Writes an object that nobody reads: twice as the server has to let it, and twice as it must not.
+/// Tests conditional writes on a temporary object: two writes that the server must accept, and two that it must reject.
 pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
     let key = probe_key();
     let first = put(store, &key, b"first", &Condition::Absent).await?;
@@ -30,7 +30,7 @@ pub(super) async fn probe(store: &S3Store) -> Result<(), StoreError> {
         }
     }
     let replaced = put(store, &key, b"second", &Condition::Matches(first)).await;
-    // Should this fail, or nobody wait for it, six bytes are left that nobody reads.
+    // If the delete fails or is cancelled, it only leaves an unused six-byte object.
     let _ = store.delete_at_once(&key).await;
     if kept {
         replaced?;
@@ -57,12 +57,12 @@ fn is_transient(error: &StoreError) -> bool {
     matches!(error, StoreError::Ambiguous { .. } | StoreError::Unreachable { .. })
 }
 
-/// A new key that no listing of the store shows.
+/// Returns a unique key that store listings omit.
 pub(super) fn probe_key() -> String {
     format!("{NAME}-{}", unique())
 }
 
-/// What no other process makes at the same time, and this one never again.
+/// Returns a suffix that is unique across processes and calls.
 pub(super) fn unique() -> String {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_nanos();
     let random = RandomState::new().hash_one(now);

@@ -120,7 +120,8 @@ pub(super) async fn check_write(store: &S3Store) -> Result<(), StoreError> {
     }
 }
 
-/// Detects an expiry rule without permission to read the rules: S3 announces it on each object that it covers.
+/// Detects an expiry rule without permission to read the rules, from the `x-amz-expiration` header that S3 returns for
+/// each object that a rule covers.
 async fn announced_expiry(store: &S3Store) -> Option<String> {
     let head = |s3: Client| s3.head_object().bucket(&store.bucket.name).key(store.full(lineage::KEY)).send();
     let expiry = store.send(head).await.ok()?.expiration.filter(|expiry| expiry.contains("expiry-date"))?;
@@ -191,7 +192,7 @@ mod tests {
             .unwrap()
     }
 
-    /// S14: whoever deletes what is ours is named, and nobody else.
+    /// S14: an expiry rule is reported if and only if it covers this cluster's backups.
     #[test]
     fn what_deletes_backups_is_named() {
         for (below, is_danger) in
@@ -210,7 +211,7 @@ mod tests {
         }
     }
 
-    /// S14: the rules of others stay, in their order; the one of the program before, for this folder alone, goes.
+    /// S14: other rules are kept in order. Go e2d's rule is removed only for this prefix.
     #[test]
     fn the_rules_of_others_stay() {
         let (logs, other) = (expiring("logs", "logs/"), expiring("E2DLifecycle-other/", "other/"));

@@ -24,27 +24,31 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::task::JoinSet;
 
-/// The size of all parts but the last. S3 takes 10,000 of them: 83 GB, compressed.
+/// The size of every part but the last. S3 allows 10,000 parts, which limits an object to 83 GB (after compression).
 const PART_BYTES: usize = 8 * 1024 * 1024;
-/// How many parts share the line at most. Another is filled when one of them is through.
+/// The maximum number of parts in flight. At the limit, the next part is read only after one of them completes.
 const AT_ONCE: usize = 3;
-/// What shows the server that a part came as it was sent. It must be the same for all, and be said at the beginning.
+/// The checksum with which the server verifies each part. It must be the same for all parts, and declared when the
+/// upload is created.
 const SUMMED_BY: ChecksumAlgorithm = ChecksumAlgorithm::Crc32;
-/// How often it is tried to make an object of its parts, with a second between the first two tries, and one more each time.
+/// The maximum number of `CompleteMultipartUpload` attempts. The delay between them starts at one second and grows by
+/// one second each time.
 const ATTEMPTS: u32 = 5;
-/// How long a server may take to make an object of its parts: it may copy them all.
+/// The timeout for `CompleteMultipartUpload`. It is long because the server may copy all parts.
 const COMPLETED_WITHIN: Duration = Duration::from_mins(3);
-/// What each object made of parts says of itself: by which upload. Only so is it known again when the answer was lost.
+/// The metadata key for a unique token that identifies the upload that created an object. It is the only way to
+/// recognize the object if the completion response is lost.
 const MARK: &str = "e2d-upload";
-/// How long whoever gave up waits for the parts to be thrown away.
+/// How long a failed upload waits for `AbortMultipartUpload`.
 const ABORT_WITHIN: Duration = Duration::from_secs(10);
 
-/// How long it may take until so many bytes more are taken: first, one of the parts must be through that are under way, and they all get there at one time.
+/// Returns how long the upload may take to accept `bytes` more from its source. One of the parts in flight must
+/// complete first, and because they share the bandwidth, they all complete at about the same time.
 pub(super) fn taken_within(bytes: u64) -> Duration {
     answered_within((AT_ONCE * PART_BYTES) as u64 + bytes)
 }
 
-/// Creates an object from a source of unknown length, if there is none of that name, and returns its size.
+/// Uploads a stream of unknown length unless the object already exists. Returns its size.
 pub(super) async fn upload(
     store: &S3Store,
     key: &Key,
@@ -87,7 +91,7 @@ pub(super) async fn create(store: &S3Store, key: &str, mark: &str) -> Result<Str
     id.ok_or_else(|| StoreError::Malformed { object, source: "CreateMultipartUpload response has no upload ID".into() })
 }
 
-/// Bytes for one part: fewer only at the end.
+/// Reads one part. Only the last part is shorter than the part size.
 async fn fill(source: &mut (dyn AsyncRead + Send + Unpin)) -> io::Result<Bytes> {
     let mut part = BytesMut::with_capacity(PART_BYTES);
     let mut source = source.take(PART_BYTES as u64);
@@ -95,20 +99,20 @@ async fn fill(source: &mut (dyn AsyncRead + Send + Unpin)) -> io::Result<Bytes> 
     Ok(part.freeze())
 }
 
-/// Which upload.
+/// Identifies a multipart upload in progress.
 #[derive(Clone)]
 struct Target {
     client: Client,
     bucket: String,
     key: String,
     id: String,
-    /// See [`MARK`].
+    /// The value stored under [`MARK`].
     mark: String,
     object: String,
 }
 
 impl Target {
-    /// Sends one part, and again if that fails in a way that may pass.
+    /// Uploads one part, retrying transient failures.
     async fn send(self, number: i32, bytes: Bytes) -> Result<CompletedPart, StoreError> {
         again(StoreError::disposition, || self.try_part(number, bytes.clone())).await
     }
@@ -131,17 +135,18 @@ impl Target {
         all.send().await.map(drop).map_err(|error| to_write(PUT, self.object.clone(), error))
     }
 
-    /// The mark of the object that is there, empty if it has none; `None` if there is no object.
+    /// Returns the upload token of the existing object, which is empty if it has none. Returns `None` if the object
+    /// does not exist.
     async fn made_by(&self) -> Result<Option<String>, StoreError> {
         match self.client.head_object().bucket(&self.bucket).key(&self.key).send().await {
             Ok(head) => Ok(Some(head.metadata.and_then(|mut all| all.remove(MARK)).unwrap_or_default())),
-            // The bucket has taken all parts a moment ago.
+            // A 404 means that the object is missing and not the bucket, which has just accepted all parts.
             Err(error) if error.raw_response().is_some_and(|raw| raw.status().as_u16() == 404) => Ok(None),
             Err(error) => Err(to_read(GET, self.object.clone(), error)),
         }
     }
 
-    /// Has all parts thrown away.
+    /// Aborts the upload, which deletes its parts.
     async fn abort(self) {
         let abort = self.client.abort_multipart_upload().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
         let aborted = tokio::time::timeout(ABORT_WITHIN, retry(is_transient, || abort.clone().send())).await;
@@ -157,7 +162,7 @@ impl Target {
     }
 }
 
-/// An upload that has begun, and whose parts are thrown away if this value is dropped before its end.
+/// A multipart upload in progress. Dropping it before it finishes aborts it.
 struct Upload {
     target: Target,
     is_over: bool,
@@ -171,7 +176,7 @@ impl Upload {
         Ok(Self { target: Target { client, bucket, key, id, mark, object }, is_over: false })
     }
 
-    /// Sends the first part and all that the source still has. The parts, in the order of their numbers, and their size.
+    /// Uploads `first` and the rest of `source`. Returns the parts sorted by number, and their total size.
     async fn send(
         &self,
         first: Bytes,
@@ -188,7 +193,7 @@ impl Upload {
                 let has_room = sending.len() < AT_ONCE;
                 tokio::select! {
                     biased;
-                    // A server that fails does not wait for a source that stalls.
+                    // Report a failed part immediately, even if the source has stalled.
                     Some(part) = sending.join_next() => sent.push(self.joined(part)?),
                     filled = &mut filling, if has_room => break filled.map_err(failed)?,
                 }
@@ -209,7 +214,8 @@ impl Upload {
         part.map_err(|error| StoreError::Unreachable { object: object(), source: error.into() })?
     }
 
-    /// Makes the object of the parts, if there is none of that name yet. Where the answer does not tell, what is there does.
+    /// Completes the upload unless the object already exists. After an ambiguous response or a conflict, the object's
+    /// upload token shows whether this upload succeeded.
     async fn complete(&self, parts: Vec<CompletedPart>) -> Result<(), StoreError> {
         let parts = CompletedMultipartUpload::builder().set_parts(Some(parts)).build();
         let mut tries = 1;
@@ -231,7 +237,7 @@ impl Upload {
         }
     }
 
-    /// After this nothing is left but, perhaps, the object.
+    /// Aborts the upload unless it succeeded, so that no parts remain.
     async fn end(mut self, is_done: bool) {
         self.is_over = true;
         if !is_done {
@@ -254,7 +260,8 @@ impl Drop for Upload {
 mod tests {
     use super::*;
 
-    /// S15: on a line of 64 KiB/s, which is good enough, three parts of 8 MiB take 384 s, and none is through much earlier.
+    /// S15: at the minimum bandwidth of 64 KiB/s, three concurrent 8 MiB parts take 384 s, and none completes much
+    /// earlier.
     #[test]
     fn parts_that_share_a_slow_line_are_waited_for() {
         assert!(taken_within(0) > Duration::from_secs(3 * 8 * 1024 / 64));

@@ -13,12 +13,12 @@ const LONG_RACES: [&str; 4] = [
     "no_increment_is_lost",
     "a_stream_and_a_put_race_fairly",
 ];
-/// versitygw looks at the object before it puts another in its place, and a deletion may come between the two. Nothing that
-/// e2d replaces is ever deleted by it.
+/// versitygw checks the condition before it replaces an object, so a delete can race between the two. e2d never deletes
+/// an object that it replaces.
 const DELETION: &str = "a_deleted_object_is_not_replaced";
 
-/// Lets each handle try the server's conditions, as it does before its first write. versitygw takes a folder away with the last
-/// object in it, and turns down who puts something there at that moment.
+/// Makes each handle run its conditional write probe now instead of on its first write. versitygw removes a directory
+/// together with its last object, and rejects a concurrent write into that directory.
 async fn try_conditions(handles: &Handles) -> Result<()> {
     let key = Key::new("first")?;
     for handle in handles {
@@ -28,8 +28,8 @@ async fn try_conditions(handles: &Handles) -> Result<()> {
     Ok(())
 }
 
-/// Holds a server against the contract, but for some properties. Each gets a folder of its own, and two handles, as two
-/// machines would have them.
+/// Checks the conformance properties against a server, except the skipped ones. Each property gets its own prefix and
+/// two handles, as if from two machines.
 async fn keeps_the_contract(server: &S3Server, but: &[&str]) -> Result<()> {
     for property in PROPERTIES.iter().filter(|property| !but.contains(&property.name)) {
         let handles: Result<Handles> = (0..2).map(|_| store(server.endpoint(), property.name)).collect();
@@ -40,7 +40,7 @@ async fn keeps_the_contract(server: &S3Server, but: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// S1 S2: everything that a store promises, the races of writers among them.
+/// S1, S2: the backup store's guarantees, including those for concurrent writers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn versitygw_keeps_the_contract() -> Result<()> {
     let scratch = Scratch::new("versitygw")?;
@@ -50,7 +50,7 @@ async fn versitygw_keeps_the_contract() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// A second implementation, which also covers the race that versitygw loses.
+/// A second implementation, which also covers the delete race that versitygw fails.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn moto_keeps_the_contract() -> Result<()> {
     let scratch = Scratch::new("moto")?;

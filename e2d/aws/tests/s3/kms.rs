@@ -11,7 +11,8 @@ use e2d_testkit::{Fate, LogGate, Proxy, S3Server, Scratch};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// S15 S19: a data key comes back through the key that wrapped it alone; that KMS is away is no proof that a key is wrong.
+/// S15, S19: only the key that wrapped a data key can unwrap it. A KMS outage is reported as unreachable, not as a
+/// wrong key.
 #[tokio::test]
 async fn a_key_of_moto_wraps_and_unwraps() -> Result<()> {
     let scratch = Scratch::new("kms")?;
@@ -22,7 +23,7 @@ async fn a_key_of_moto_wraps_and_unwraps() -> Result<()> {
     let Wrapped { wrapping, bytes, .. } = key.wrap(&secret).await?;
     ensure!(!bytes.windows(8).any(|part| part == [7; 8]), "the key lies open");
     ensure!(key.unwrap(&wrapping, &bytes).await? == secret);
-    // KMS calls each of these by another name than moto does.
+    // KMS and moto return different error codes for these, so check only that they fail.
     ensure!(other.unwrap(&wrapping, &bytes).await.is_err(), "another key has unwrapped it");
     ensure!(key.unwrap(&wrapping, &[1; 99]).await.is_err(), "what was never wrapped was unwrapped");
     ensure!(matches!(key.unwrap("aes-256-kw", &bytes).await, Err(MasterKeyError::Unfit)));

@@ -27,8 +27,8 @@ fn expiring(id: &str, below: &str) -> Result<LifecycleRule> {
     Ok(rule.expiration(LifecycleExpiration::builder().days(3).build()).build()?)
 }
 
-/// S14: two clusters in one bucket each have their rules beside the others', which stay; the rule of the program before, which deletes the lineage, goes with the
-/// first look; and one of somebody else that does so is named.
+/// S14: two clusters in one bucket each add their rules and keep all others. The first check removes Go e2d's rule,
+/// which would delete the lineage object. Any other rule that would do so is reported.
 #[tokio::test]
 async fn a_bucket_keeps_the_rules_of_others() -> Result<()> {
     let scratch = Scratch::new("lifecycle")?;

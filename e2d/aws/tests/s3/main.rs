@@ -27,14 +27,14 @@ use e2d_backup::store::Store;
 use e2d_testkit::S3Server;
 use std::sync::Arc;
 
-/// A store in a folder of the servers' bucket.
+/// Returns a store under a prefix of the test bucket.
 #[cfg(test)]
 fn store(endpoint: String, folder: &str) -> Result<Arc<dyn Store>> {
     let bucket = Bucket::new(&format!("{}/{folder}", S3Server::BUCKET))?;
     Ok(Arc::new(S3Store::new(bucket, login(endpoint))))
 }
 
-/// What every server of the tests takes.
+/// Returns options with the credentials that all test servers accept.
 #[cfg(test)]
 fn login(endpoint: String) -> Login {
     Login { endpoint: Some(endpoint), key: Some((S3Server::KEY.to_owned(), S3Server::SECRET.into())), session: None }

@@ -13,10 +13,10 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpListener;
 use tokio::task::JoinHandle;
 
-/// Longer than a server may be silent.
+/// Longer than the store's response timeout, including retries.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// How a store answers each kind of read, and a write.
+/// Returns the errors from a get, a list, a streaming get and a put.
 async fn answers(store: &dyn Store) -> Result<[Option<StoreError>; 4]> {
     let key = Key::new("lineage")?;
     Ok([
@@ -27,7 +27,7 @@ async fn answers(store: &dyn Store) -> Result<[Option<StoreError>; 4]> {
     ])
 }
 
-/// S2: a bucket that is not there, that lets nobody in, or that nobody answers for is never an empty store.
+/// S2: a bucket that is missing, denies access or is unreachable is never treated as an empty store.
 #[tokio::test]
 async fn a_bucket_of_versitygw_that_cannot_be_read_is_not_empty() -> Result<()> {
     let scratch = Scratch::new("refusals")?;
@@ -45,7 +45,7 @@ async fn a_bucket_of_versitygw_that_cannot_be_read_is_not_empty() -> Result<()> 
     }
     let store = store(server.endpoint(), "down")?;
     ensure!(store.get(&Key::new("lineage")?, 100).await?.is_none());
-    // It takes the connection and the request, and says nothing.
+    // The frozen server accepts the connection and the request, but never responds.
     server.process.freeze()?;
     let silent = tokio::time::timeout(PATIENCE, store.get(&Key::new("lineage")?, 100)).await;
     ensure!(matches!(silent, Ok(Err(StoreError::Unreachable { .. }))), "{silent:?}");
@@ -60,11 +60,11 @@ async fn a_bucket_of_versitygw_that_cannot_be_read_is_not_empty() -> Result<()> 
     scratch.passed(&LogGate::new())
 }
 
-/// S1: a server that ignores conditions is refused before anything rests on them.
+/// S1: a server that ignores conditional writes is rejected before any write depends on them.
 #[tokio::test]
 async fn moto_without_conditions_is_refused() -> Result<()> {
     let scratch = Scratch::new("conditions")?;
-    // It does not see from the signature that they were taken away.
+    // moto does not verify signatures, so it does not notice that the proxy strips the condition headers.
     let server = S3Server::moto(&scratch)?;
     let proxy = Proxy::start(server.address(), None)?;
     proxy.judge(|_| Fate::Unconditional);
@@ -83,7 +83,8 @@ async fn moto_without_conditions_is_refused() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// S3 T4: parts of an upload that fail are sent again, an answer that is lost is no answer, and a download that breaks says so.
+/// S3, T4: failed upload parts are retried, a lost write response is reported as ambiguous, and a truncated download is
+/// an error.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn versitygw_behind_a_bad_line_loses_nothing() -> Result<()> {
     let scratch = Scratch::new("bad_line")?;
@@ -94,7 +95,7 @@ async fn versitygw_behind_a_bad_line_loses_nothing() -> Result<()> {
     proxy.judge(move |request| {
         let (path, query) = (request.uri().path(), request.uri().query().unwrap_or_default());
         match request.method().as_str() {
-            // The first try of each part is lost one way or the other.
+            // The first two part uploads fail: one is rejected, and the other's response is lost.
             "PUT" if query.contains("partNumber") => match counted.fetch_add(1, Ordering::Relaxed) {
                 0 => Fate::Refused(503),
                 1 => Fate::Unanswered,
@@ -111,7 +112,7 @@ async fn versitygw_behind_a_bad_line_loses_nothing() -> Result<()> {
     let size_bytes = store.put_stream(&key, &mut large.as_slice()).await?;
     ensure!((size_bytes, parts.load(Ordering::Relaxed)) == (large.len() as u64, 5), "{size_bytes} {parts:?}");
 
-    // Parts of an upload that was given up are seen by nobody, and paid for.
+    // A cancelled upload must be aborted, because its parts are invisible but still billed.
     let (mut source, mut sink) = tokio::io::duplex(1 << 20);
     let given_up = Key::new("given-up")?;
     let is_under_way = async {
@@ -150,7 +151,8 @@ async fn versitygw_behind_a_bad_line_loses_nothing() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// Answers each request with the next of these pages, and ends. Returns where, and what was asked.
+/// Starts a server that answers each request with the next of these list pages, then exits. Returns its endpoint and a
+/// task that yields the request lines.
 async fn lists(pages: Vec<&'static str>) -> Result<(String, JoinHandle<Result<Vec<String>>>)> {
     let listener = TcpListener::bind("127.0.0.1:0").await?;
     let endpoint = format!("http://{}", listener.local_addr()?);
@@ -170,7 +172,8 @@ async fn lists(pages: Vec<&'static str>) -> Result<(String, JoinHandle<Result<Ve
     Ok((endpoint, asked))
 }
 
-/// S22: a page of a list may be empty where much was deleted. It goes on by the server's own word, and ends where there is none.
+/// S22: a list page can be empty after many deletes. Listing follows the continuation token, and fails if a truncated
+/// page has none.
 #[tokio::test]
 async fn a_list_with_an_empty_page_goes_on() -> Result<()> {
     let empty = "<IsTruncated>true</IsTruncated><NextContinuationToken>more</NextContinuationToken>";

@@ -13,20 +13,22 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-/// What whoever repeats cannot show. A counter does not know its own increment again, when another came on top of it before it could look; and a source that
-/// is not read by the port itself says nothing about it.
+/// Properties that cannot be tested through a retrying wrapper. It cannot recognize its own increment if another one
+/// overwrites it before the read-back, and it buffers the source, so the store under test never sees a source fail or
+/// stall.
 const NOT_SHOWN: [&str; 4] = [
     "no_increment_is_lost",
     "a_deleted_object_is_not_replaced",
     "a_failing_source_leaves_nothing",
     "a_cancelled_stream_leaves_nothing",
 ];
-/// By which a write knows itself again, as the lineage object's nonce does: behind each object's bytes.
+/// The length of a unique token appended to each object, by which a write recognizes its own result, as with the
+/// lineage object's nonce.
 const MARK_BYTES: usize = 8;
-/// The most that a property writes, and more.
+/// A read limit above anything that a property writes.
 const ANY_BYTES: usize = 64 << 20;
 
-/// A store that is asked until it answers.
+/// A store wrapper that retries until it gets a definitive result.
 #[derive(Debug)]
 struct Patient(Arc<dyn Store>);
 
@@ -36,7 +38,7 @@ impl Patient {
         NEXT.fetch_add(1, Ordering::Relaxed).to_be_bytes()
     }
 
-    /// Writes, and looks whenever it is not known what became of that.
+    /// Writes an object, and reads it back after each non-fatal error to learn whether the write took effect.
     async fn write<'a, T>(
         &'a self,
         key: &'a Key,
@@ -52,7 +54,7 @@ impl Patient {
             }
             match (again(|| self.0.get(key, ANY_BYTES)).await?, condition) {
                 (Some(found), _) if found.bytes == bytes => return Ok(taken(found.version)),
-                // It did not take place, and still can.
+                // The write did not take effect and its condition still holds, so retry.
                 (None, Condition::Absent) => {}
                 (Some(found), Condition::Matches(version)) if found.version == *version => {}
                 _ => return Err(StoreError::Conflict { object: key.to_string() }),
@@ -61,7 +63,7 @@ impl Patient {
     }
 }
 
-/// Asks again for as long as asking again may help.
+/// Retries a request until it succeeds or fails with a fatal error.
 async fn again<'a, T>(mut ask: impl FnMut() -> BoxFuture<'a, Result<T, StoreError>>) -> Result<T, StoreError> {
     loop {
         match ask().await {
@@ -146,7 +148,7 @@ impl Store for Patient {
                 let from = span.start_bytes.saturating_add(bytes.len() as u64);
                 let found = again(|| self.0.get_stream(key, Span::from(from))).await?;
                 let Some(mut found) = found else { return Ok(None) };
-                // Whatever came of it is good, and the rest is asked for.
+                // If the download breaks off, keep the bytes received and request the rest.
                 if found.body.read_to_end(&mut bytes).await.is_ok() {
                     let size_bytes = unmarked(found.size_bytes);
                     let left = size_bytes.saturating_sub(span.start_bytes).min(span.length_bytes.unwrap_or(u64::MAX));
@@ -162,8 +164,8 @@ impl Store for Patient {
     }
 }
 
-/// S15: when the last word about an upload is lost, or the server does not hear of it, nothing is sent again but the question. An object of somebody else is
-/// not taken for it.
+/// S15: if the `CompleteMultipartUpload` request or its response is lost, the parts are not uploaded again. An object
+/// from another upload is not mistaken for this one's.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_upload_whose_end_is_not_answered_is_sent_once() -> Result<()> {
     let scratch = Scratch::new("uploads")?;
@@ -191,8 +193,9 @@ async fn an_upload_whose_end_is_not_answered_is_sent_once() -> Result<()> {
     scratch.passed(&LogGate::new())
 }
 
-/// S1 S2: whatever passes is no answer. Each third request is cut off before, in the middle of or after its work, refused for no reason, or
-/// answered by half; and nothing is taken for done, for missing or for empty that is not so.
+/// S1, S2: a transient failure is never taken as a result. A third of the requests are dropped before, during or after
+/// execution, get a spurious error, or get a truncated response. No operation may wrongly report success, a missing
+/// object or an empty listing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn versitygw_keeps_the_contract_in_bad_weather() -> Result<()> {
     let scratch = Scratch::new("weather")?;
@@ -200,7 +203,7 @@ async fn versitygw_keeps_the_contract_in_bad_weather() -> Result<()> {
     let proxy = Proxy::start(server.address(), None)?;
     let asked = AtomicUsize::new(0);
     proxy.judge(move |_| {
-        // In no step with those who ask.
+        // Hash the counter so that the faults do not synchronize with the clients' request patterns.
         let asked = asked.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9) >> 8;
         let fates = [
             Fate::Unheard,
