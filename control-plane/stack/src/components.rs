@@ -80,11 +80,8 @@ pub enum Error {
         pinned_versions().join(", ")
     )]
     NotPinned {
-        /// The components.
         missing: Vec<&'static str>,
-        /// The Kubernetes version.
         version: String,
-        /// The architecture.
         architecture: Architecture,
     },
 }

@@ -11,11 +11,9 @@ pub enum Error {
     /// Cluster IPs would shadow VPC addresses.
     #[error("service_cidr {service} overlaps {block} of VPC {vpc}")]
     CidrOverlap {
-        /// The Service CIDR.
         service: IpNet,
         /// The VPC's CIDR block.
         block: IpNet,
-        /// VPC ID.
         vpc: String,
     },
     /// Each controller needs its own availability zone.
@@ -37,11 +35,9 @@ pub enum Error {
     /// An AWS size limit or default quota is exceeded.
     #[error("{what} is too large: {size}, and AWS allows {limit}")]
     TooLarge {
-        /// The measured quantity.
+        /// What was measured, such as the length of a policy.
         what: String,
-        /// Its value.
         size: usize,
-        /// The maximum.
         limit: usize,
     },
     /// A stack lacks an output, or has a malformed one.

@@ -1,4 +1,4 @@
-//! The two stacks that outlive a cluster: its backup bucket and the key that opens its secrets and backups.
+//! The two stacks that outlive a cluster: its backup bucket, and the KMS key that encrypts its secrets and backups.
 
 use crate::policy::{allow, deny, document};
 use crate::template::tag_list;

@@ -12,7 +12,7 @@ const EBS_CSI_TAG: &str = "ebs.csi.aws.com/cluster";
 pub(crate) struct AddonRole {
     pub(crate) addon: &'static str,
     pub(crate) id: &'static str,
-    /// Takes the termination queue.
+    /// Builds the role's policy. The second argument is the termination queue.
     permissions: fn(&Builder<'_>, &Resource) -> Vec<Statement>,
 }
 

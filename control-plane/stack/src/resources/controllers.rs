@@ -46,8 +46,8 @@ pub(super) fn add_launch_template(
     stack.template.add(&format!("LaunchTemplate{}", interface.suffix), "AWS::EC2::LaunchTemplate", properties)
 }
 
-/// There is no `DesiredCapacity`, which would wake a paused cluster on every update, and no `UpdatePolicy`, which
-/// could replace all controllers at once.
+/// Adds a controller's Auto Scaling group. It has no `DesiredCapacity`, which would start a paused cluster on every
+/// update, and no `UpdatePolicy`, which could replace all controllers at once.
 pub(super) fn add_group(
     stack: &mut Builder<'_>,
     interface: &Interface<'_>,

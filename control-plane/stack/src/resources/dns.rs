@@ -21,7 +21,7 @@ pub(super) fn add(stack: &mut Builder<'_>, interfaces: &[Interface<'_>]) {
     stack.template.output("OwnsHostedZone", existing.is_none().to_string());
 }
 
-/// The zone is named as the endpoint, so it hides no other name from the VPC.
+/// Adds a private hosted zone. It has the endpoint's name, so it hides no other name from the VPC.
 fn add_private_zone(stack: &mut Builder<'_>) -> Value {
     let properties = json!({
         "Name": stack.config.endpoint,

@@ -45,7 +45,8 @@ pub(super) fn add_worker(stack: &mut Builder<'_>, bootstrap_role: &Resource) -> 
     Ok(())
 }
 
-/// The cluster's KMS key also protects the other secrets and the backups, so decryption is limited to one parameter.
+/// Adds the advertiser role. The cluster's KMS key also protects the other secrets and the backups, so decryption is
+/// limited to one parameter.
 pub(super) fn add_advertiser(stack: &mut Builder<'_>) -> Result<(), Error> {
     let pool_key = secret_arn(stack, "services/gossip.key");
     let decrypt = allow(&["kms:Decrypt"])
@@ -64,7 +65,7 @@ fn add_profile(stack: &mut Builder<'_>, name: &str, permissions: &[Statement]) -
     Ok((role, stack.template.add(&format!("{name}InstanceProfile"), "AWS::IAM::InstanceProfile", properties)))
 }
 
-/// What every node needs: our packages, the VPC CNI, image pulls from ECR, and kube2iam.
+/// Permissions that every node needs: the e2d package, the VPC CNI, image pulls from ECR, and kube2iam.
 fn node(stack: &Builder<'_>) -> Vec<Statement> {
     let bucket = stack.names.bucket_arn(&stack.facts.account_id);
     let vpc = stack.arn("ec2", &format!("vpc/{}", stack.facts.vpc_id));

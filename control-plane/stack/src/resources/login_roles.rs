@@ -13,7 +13,8 @@ pub(super) fn add_admin(stack: &mut Builder<'_>) -> Result<Resource, Error> {
     stack.role("AdminRole", "/", &[stack.trust_account()], &[])
 }
 
-/// The caller picks the session name, which becomes its Node name, so only worker names are allowed.
+/// Adds the role that workers assume. The caller picks the session name, which becomes its Node name, so only worker
+/// names are allowed.
 pub(super) fn add_bootstrap(stack: &mut Builder<'_>) -> Result<Resource, Error> {
     let workers: Vec<String> = stack.config.agent_name_prefixes.iter().map(|prefix| format!("{prefix}*")).collect();
     let account = json!({"AWS": stack.arn("iam", "root")});

@@ -124,7 +124,7 @@ fn add_group(stack: &mut Builder<'_>, name: &str, rules: &[Value]) -> Result<Res
     Ok(group)
 }
 
-/// A separate resource, because a group cannot refer to itself inline.
+/// Allows all traffic within a group. The rule is a separate resource, because a group cannot refer to itself inline.
 fn add_peer_rule(stack: &mut Builder<'_>, name: &str, group: &Resource) -> Resource {
     let mut properties = rule("Members of this group", &Traffic::All, &Source::Group(group));
     properties["GroupId"] = group.reference();

@@ -23,7 +23,7 @@ pub(super) fn add(stack: &mut Builder<'_>) -> Resource {
     queue
 }
 
-/// These events carry no tags, so the handler does the filtering.
+/// Returns the event patterns by logical ID. These events carry no tags, so the handler does the filtering.
 fn patterns() -> [(&'static str, Value); 5] {
     let pattern = |source: &str, kind: &str| json!({"source": [source], "detail-type": [kind]});
     let mut scheduled = pattern("aws.health", "AWS Health Event");
