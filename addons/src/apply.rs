@@ -1,4 +1,4 @@
-//! Carries out a plan. Every step is idempotent, so the next run completes an interrupted one.
+//! Executes a plan. Every step is idempotent, so the next run completes an interrupted one.
 
 use crate::api::concurrently;
 use crate::error::Result;

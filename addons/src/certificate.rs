@@ -19,7 +19,7 @@ pub(crate) struct Certificate {
 }
 
 impl Certificate {
-    /// A reference to the Secret that stores it.
+    /// Returns a stub of the Secret that stores the certificate, with only its kind, namespace and name.
     pub(crate) fn secret() -> Object {
         let metadata = json!({"namespace": "kube-system", "name": "metrics-server-tls"});
         Object::new("metrics-server", json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata}))

@@ -12,13 +12,11 @@ pub(crate) const ADDON: &str = "helm-charts";
 /// A Helm chart, installed as a release of the same name.
 #[derive(Clone, PartialEq)]
 pub struct Chart {
-    /// Chart name.
     pub name: String,
     /// Namespace of the release; created if missing.
     pub namespace: String,
     /// Repository URL: `https://`, `http://` or `oci://`.
     pub repo: String,
-    /// Chart version.
     pub version: String,
     /// Helm values. Treated as secrets.
     pub values: Value,
@@ -27,7 +25,7 @@ pub struct Chart {
 }
 
 impl Chart {
-    /// The identity of the release.
+    /// Returns the ID of the chart's Helm release.
     #[must_use]
     pub fn id(&self) -> Id {
         Id::release(&self.namespace, &self.name)
@@ -39,7 +37,8 @@ impl Chart {
 
     pub(crate) fn validate(&self) -> Result<()> {
         let location = ["https://", "http://", "oci://"].iter().find_map(|scheme| self.repo.strip_prefix(scheme));
-        // The URL becomes a command-line argument, so it must not carry a password or token. Nor is it quoted here.
+        // The URL becomes a command-line argument, so it must not carry a password or token. The error omits the URL in
+        // case it does.
         if !location.is_some_and(|location| syntax::is_word(location, "-._~:/%+")) {
             return Err(Error::invalid(
                 "repo must be an https://, http:// or oci:// URL without credentials or a query",

@@ -7,7 +7,6 @@ use std::fmt::Display;
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Error {
-    /// The reason code.
     pub code: Code,
     message: String,
 }
@@ -28,7 +27,7 @@ impl Error {
         Self::new(self.code, format!("{context}: {}", self.message))
     }
 
-    /// Names the add-on and the object.
+    /// Prefixes the message with the add-on's name and the object's ID.
     pub(crate) fn at(self, addon: &str, id: &Id) -> Self {
         self.context(format!("add-on {addon}: {id}"))
     }

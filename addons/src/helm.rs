@@ -73,14 +73,16 @@ impl Helm {
             .map(drop)
     }
 
-    /// Whether uninstalling could destroy user data. An unreadable manifest counts as yes.
+    /// Returns whether uninstalling the release could destroy user data. Returns `true` if its manifest cannot be
+    /// parsed.
     pub(crate) async fn may_hold_data(&self, release: &Id) -> Result<bool> {
         let manifest = self.run(self.command().args(["get", "manifest"]).args(select(release)), None).await?;
         let Ok(objects) = serde_saphyr::from_multiple::<Value>(&manifest) else { return Ok(true) };
         Ok(objects.iter().any(|body| !body.is_null() && Id::of(body).may_hold_data()))
     }
 
-    /// Helm applies its timeout separately to hooks, the rollout and a rollback.
+    /// Returns the timeout for a whole helm process. Helm applies its own timeout separately to hooks, the rollout and
+    /// a rollback.
     fn limit(&self) -> Duration {
         self.timeout.saturating_mul(4).saturating_add(Duration::from_mins(1))
     }
@@ -119,7 +121,7 @@ impl Helm {
     }
 }
 
-/// The arguments that name a release. They end the flags.
+/// Returns the helm arguments that name a release. They include `--`, so no flag may follow them.
 fn select(release: &Id) -> [String; 3] {
     [format!("--namespace={}", release.namespace.as_deref().unwrap_or_default()), "--".into(), release.name.clone()]
 }

@@ -12,7 +12,6 @@ pub const KUBERNETES_VERSION: &str = "1.36.3";
 /// The configuration of one cluster.
 #[derive(Clone, Default)]
 pub struct Input {
-    /// Cluster name.
     pub cluster: String,
     /// Kubernetes version, such as `1.36.3`. [`observe`](crate::observe()) uses the API server's instead.
     pub kubernetes_version: String,
@@ -26,7 +25,6 @@ pub struct Input {
     pub api_host: Option<String>,
     /// Port of the API server.
     pub api_port: u16,
-    /// AWS region.
     pub region: Option<String>,
     /// Prefix of AWS tags and node taints.
     pub tag_namespace: String,
@@ -44,7 +42,7 @@ pub struct Input {
     pub termination_webhook_url: Option<String>,
     /// Go template for the webhook's body.
     pub termination_webhook_template: Option<String>,
-    /// Switches and overrides.
+    /// Which add-ons are enabled, and the operator's overrides.
     pub settings: Settings,
     /// Identifiers of cloud resources.
     pub facts: Facts,
@@ -53,24 +51,19 @@ pub struct Input {
 /// A DNS zone served by another cluster.
 #[derive(Clone, Debug)]
 pub struct Peer {
-    /// The zone.
     pub zone: String,
-    /// Its DNS server.
+    /// Address of the zone's DNS server.
     pub resolver: IpAddr,
 }
 
 /// An opaque Secret.
 #[derive(Clone, Default)]
 pub struct Secret {
-    /// Name.
     pub name: String,
-    /// Namespace.
     pub namespace: String,
     /// Plain-text values by key.
     pub data: BTreeMap<String, String>,
-    /// Labels.
     pub labels: BTreeMap<String, String>,
-    /// Annotations.
     pub annotations: BTreeMap<String, String>,
 }
 
@@ -80,7 +73,6 @@ pub struct Secret {
 pub struct Facts {
     /// Name of the cluster that these facts describe. Optional; guards against passing the wrong file.
     pub cluster: Option<String>,
-    /// AWS account ID.
     pub account_id: Option<String>,
     /// Servers of Node and service DNS. If empty, [`observe`](crate::observe()) uses the control plane Nodes.
     pub controller_addresses: BTreeSet<IpAddr>,

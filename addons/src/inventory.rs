@@ -87,7 +87,8 @@ pub(crate) fn id() -> String {
     format!("applyset-{}-v1", Base64UrlUnpadded::encode_string(hash.as_ref()))
 }
 
-/// The fields that we applied. The label alone does not prove ownership, because copies of an object carry it too.
+/// Returns the fields that this crate's field manager owns. The label alone does not prove ownership, because copies of
+/// an object carry it too.
 pub(crate) fn owned_fields(live: &Value) -> Option<&Value> {
     let mut managers = items(&live["metadata"]["managedFields"]).iter();
     managers.find(|entry| entry["manager"] == MANAGER && entry["operation"] == "Apply").map(|entry| &entry["fieldsV1"])

@@ -5,7 +5,7 @@
 //! | [`render()`] | the desired objects and Helm releases | none |
 //! | [`observe()`] | live objects, server-side dry runs and the inventory | read-only |
 //! | [`plan()`] | an ordered list of typed changes | none |
-//! | [`apply()`] | carries out a plan; safe to interrupt | writes |
+//! | [`apply()`] | executes a plan; safe to interrupt | writes |
 //! | [`status()`], [`wait`] | readiness | read-only |
 //!
 //! Plans and errors never print Secret data or Helm values.

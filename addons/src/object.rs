@@ -17,7 +17,6 @@ pub struct Id {
     pub kind: String,
     /// Namespace, unless cluster-scoped.
     pub namespace: Option<String>,
-    /// Name.
     pub name: String,
 }
 
@@ -82,7 +81,6 @@ pub(crate) enum Phase {
 pub struct Object {
     /// Name of the add-on.
     pub addon: String,
-    /// Identity.
     pub id: Id,
     /// The manifest, including any Secret data.
     pub body: Value,

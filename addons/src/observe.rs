@@ -54,7 +54,7 @@ impl Observed {
 /// Renders `input` and reads the corresponding state of the cluster.
 pub async fn observe(api: &Api, helm: &Helm, input: &Input, scope: Scope, conflicts: Conflicts) -> Result<Observed> {
     let at = Timestamp::now();
-    // The offline render validates the input and says which objects to read.
+    // The offline render validates the input and determines which objects to read.
     let mut objects = render(input)?.objects;
     let (secret, parent) = (Certificate::secret(), Inventory::default().parent());
     objects.extend([secret.clone(), parent.clone()]);

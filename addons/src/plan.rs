@@ -67,7 +67,6 @@ pub struct Change {
     pub addon: String,
     /// The object or release.
     pub object: Id,
-    /// What to do.
     #[serde(flatten)]
     pub action: Action,
 }
@@ -76,7 +75,6 @@ pub struct Change {
 #[derive(Debug, Serialize)]
 #[serde(tag = "action", rename_all = "lowercase")]
 pub enum Action {
-    /// Create the object.
     Create(#[serde(skip)] Object),
     /// Update the object.
     Update {
@@ -88,28 +86,24 @@ pub enum Action {
     },
     /// Remove our annotations from a namespace that is kept, so that they grant no IAM roles.
     Reset(#[serde(skip)] Object),
-    /// Delete the object.
     Delete(#[serde(skip)] Object),
     /// Install or upgrade the release.
     Install {
-        /// The chart.
         #[serde(skip)]
         chart: Chart,
-        /// The revision that this creates.
+        /// The Helm revision that this action creates.
         revision: u64,
     },
-    /// Delete the record of an abandoned pending revision, which blocks helm.
+    /// Delete the storage Secret of an abandoned pending revision, which blocks helm.
     Unlock(#[serde(skip)] Object),
-    /// Uninstall the release.
     Uninstall,
-    /// Keep it although it is no longer configured.
+    /// Keep the object or release although it is no longer configured.
     Keep {
-        /// Why.
         reason: Retention,
     },
 }
 
-/// Why something is not pruned.
+/// Why an object or release is not pruned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub enum Retention {
     /// Deleting it could destroy user data.

@@ -9,9 +9,10 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 
 const DIGEST: &str = "control-plane.e2d/digest";
-/// The revision we created. Helm copies labels to later revisions, so a mismatch reveals a manual upgrade or a rollback.
+/// The revision that this crate created. Helm copies labels to later revisions, so a mismatch reveals a manual upgrade
+/// or a rollback.
 const REVISION: &str = "control-plane.e2d/revision";
-/// The Unix time after which our helm process is no longer running.
+/// The Unix time by which the helm process that created the revision has exited.
 const DEADLINE: &str = "control-plane.e2d/deadline";
 
 /// The latest revision of a release.
@@ -46,7 +47,7 @@ impl Release {
         self.status() == "deployed" && self.is_our_revision() && self.label(DIGEST) == chart.digest()
     }
 
-    /// When a pending revision counts as abandoned. Unknown for revisions that we did not start.
+    /// Returns the time after which a pending revision counts as abandoned, or `None` if another tool started it.
     pub(crate) fn deadline(&self) -> Option<Timestamp> {
         Timestamp::from_second(self.label(DEADLINE).parse().ok()?).ok().filter(|_| self.is_our_revision())
     }

@@ -85,7 +85,7 @@ fn expand(addon: &Addon, values: &Values<'_>) -> Result<Vec<Object>> {
     Ok(objects)
 }
 
-/// Names become URL paths and helm arguments.
+/// Validates an object's name and namespace, which become URL paths and helm arguments.
 fn validate(id: &Id) -> Result<&str> {
     if let Some(namespace) = &id.namespace {
         syntax::label("namespace", namespace)?;

@@ -1,4 +1,4 @@
-//! Decides what may be deleted: only what we applied and no longer want, and user data only on request.
+//! Plans deletions. Prunes only what this crate applied and is no longer configured, and user data only on request.
 
 use super::{Action, Change, Retention, Scope};
 use crate::inventory::{self, PART_OF, owned_fields};
@@ -41,7 +41,7 @@ fn for_member(object: &Object, desired: &BTreeSet<Id>, deletes_data: bool) -> Ve
         ))
     };
     if is_namespace && is_system_namespace(&object.id.name) {
-        // Without our labels it leaves the inventory.
+        // Removing the add-on labels drops the namespace from the inventory.
         return vec![reset(json!({}))];
     }
     let reason = if desired.iter().any(|id| object.contains(id)) {

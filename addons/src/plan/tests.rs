@@ -11,7 +11,8 @@ fn chart() -> Chart {
     Chart { name, namespace, repo, version, values: json!({"password": "hunter2"}), skip_crds: false }
 }
 
-/// We started revision 2, with a deadline of 100.
+/// Returns a cluster with one release, whose labels record that an apply started revision 2 with a deadline of Unix
+/// time 100.
 fn with_release(status: &str, version: &str, now: i64) -> Observed {
     let ours = labels(&chart(), 2, Timestamp::from_second(100).unwrap());
     let pairs = ours.split(',').filter_map(|pair| pair.split_once('='));
