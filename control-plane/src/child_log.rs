@@ -24,7 +24,7 @@ pub(crate) fn cause(log: &str) -> Option<String> {
     let ranked = lines.iter().enumerate().filter_map(|(index, line)| Some((rank(line)?, index)));
     let (rank, index) = ranked.max()?;
     let mut text = summarize(lines[index]);
-    // A list of causes, or the advice of our own binaries, follows the line.
+    // A list of causes, or a `hint:` from an e2d or control-plane binary, may follow the line.
     let continues = |line: &&&str| line.starts_with("hint: ") || (line.starts_with("  ") && !line.trim().is_empty());
     for line in lines[index + 1..].iter().take_while(continues).filter(|_| rank == Rank::Fatal) {
         text = format!("{text}; {}", line.trim());

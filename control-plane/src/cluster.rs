@@ -308,7 +308,7 @@ pub struct Secret {
     pub annotations: BTreeMap<String, String>,
 }
 
-/// Names what it holds, and tells none of it.
+/// Shows the name and the keys, but not the values.
 impl fmt::Debug for Secret {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let keys: Vec<&String> = self.string_data.keys().collect();
@@ -348,17 +348,19 @@ impl From<Keys> for KeyType {
 }
 
 impl ClusterFile {
-    /// A cluster called `local` on a machine of whatever kind.
+    /// Returns the built-in cluster file of `control-plane local`: one cluster named `local`, with cgroup settings that
+    /// work on any host.
     #[must_use]
     pub fn local(api_port: u16) -> Self {
         let text = format!(
             "clusters: [{{name: local, service_cidr: 10.96.0.0/16, api_port: {api_port}, cgroup_driver: cgroupfs, fail_cgroup_v1: false}}]"
         );
-        // Known to be right: a test reads it.
+        // The text is always valid; a test parses it.
         serde_saphyr::from_str(&text).unwrap_or_else(|_| unreachable!())
     }
 
-    /// The environment's name: `co-aws-us-west-2-sandbox-dev`. `None`: the file tells too little.
+    /// Returns the environment name, such as `co-aws-us-west-2-sandbox-dev`, or `None` if the file sets neither
+    /// `sysenv` nor all parts of the name.
     #[must_use]
     pub fn environment(&self) -> Option<String> {
         let Self { namespace, region, purpose, phase, sysenv, .. } = self;
@@ -368,7 +370,7 @@ impl ClusterFile {
         sysenv.clone().or_else(made)
     }
 
-    /// The name under which clients reach the API of a cluster. `None`: the environment has no public zone.
+    /// Returns the DNS name of a cluster's API endpoint, or `None` without an environment name or `public_base_domain`.
     #[must_use]
     pub fn endpoint(&self, cluster: &Cluster) -> Option<String> {
         let (environment, domain) = (self.environment()?, self.public_base_domain.as_deref()?);
@@ -377,7 +379,7 @@ impl ClusterFile {
         Some(format!("controller.{inner}{environment}.{domain}"))
     }
 
-    /// The name of one of the clusters: its own, else the environment's. `None`: neither is known.
+    /// Returns a cluster's name, which defaults to the environment name, or `None` if neither is set.
     #[must_use]
     pub fn name(&self, cluster: &Cluster) -> Option<String> {
         cluster.name.clone().or_else(|| self.environment())
@@ -392,26 +394,26 @@ impl Cluster {
         version.strip_prefix('v').unwrap_or(version)
     }
 
-    /// The address of the Service `kubernetes`.
+    /// The cluster IP of the `kubernetes` Service.
     #[must_use]
     pub fn api_address(&self) -> Option<IpAddr> {
         self.service_address(1)
     }
 
-    /// The address of the cluster's DNS server.
+    /// The cluster IP of the DNS Service.
     #[must_use]
     pub fn dns_address(&self) -> Option<IpAddr> {
         self.service_address(self.coredns_clusterip_index)
     }
 
-    /// The URL of the mirror of Docker Hub, if there is one. Of old, an empty text said that there is none.
+    /// Returns the URL of the Docker Hub mirror, if any. As in the Pulumi module, an empty string means none.
     #[must_use]
     pub fn mirror(&self) -> Option<String> {
         let given = self.docker_registry_cache.as_ref().filter(|given| !given.is_empty())?;
         Some(if given.contains("://") { given.clone() } else { format!("https://{given}") })
     }
 
-    /// The address at `index` of the Services' range. `None`: beyond its end.
+    /// Returns the address at offset `index` in `service_cidr`, or `None` if that is outside the range.
     fn service_address(&self, index: u32) -> Option<IpAddr> {
         let address = match self.service_cidr.network() {
             IpAddr::V4(network) => IpAddr::from(u32::from(network).checked_add(index)?.to_be_bytes()),

@@ -35,7 +35,7 @@ use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use zeroize::Zeroizing;
 
-/// What TLS 1.2 may use; TLS 1.3 has no weak ones. All have forward secrecy.
+/// The allowed TLS 1.2 cipher suites, all with forward secrecy. TLS 1.3 has no weak suites.
 const CIPHER_SUITES: [&str; 6] = [
     "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
     "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
@@ -50,32 +50,32 @@ const CIPHER_SUITES: [&str; 6] = [
 pub struct Controller {
     /// The cluster's name.
     pub name: String,
-    /// What the cluster file says of it.
+    /// The cluster's entry in the cluster file.
     pub cluster: Cluster,
-    /// The cluster's own DNS domain.
+    /// The cluster's DNS domain, in addition to `cluster.local`.
     pub domain: String,
-    /// The DNS domain that others of its kind have theirs in: its DNS server knows their names too.
+    /// The parent of the clusters' default DNS domains. Cluster DNS also resolves the names of other clusters under it.
     pub tag_namespace: String,
-    /// The name under which clients reach the API of all controllers, if it has one.
+    /// The DNS name of the API endpoint that all controllers share, if any.
     pub endpoint: Option<String>,
-    /// The machine.
     pub machine: Machine,
-    /// The addresses of all controllers, this one's too.
+    /// The addresses of all controllers, including this one.
     pub controllers: BTreeSet<IpAddr>,
-    /// The cluster's own secrets.
+    /// The CAs and keys that all controllers share.
     pub secrets: SharedSecrets,
-    /// Where backups are kept: a URL as e2d takes it.
+    /// The backup store URL that is passed to e2d.
     pub backups: Option<String>,
-    /// Days after which they are deleted, but for what a restore would need. `None`: as e2d's own settings say.
+    /// Backup retention in days. Backups that a restore needs are always kept. `None` selects e2d's own retention
+    /// policy.
     pub retention_days: Option<u32>,
-    /// The AWS resources that it uses, if any.
+    /// The AWS resources that the controller uses, if any.
     pub aws: AwsResources,
-    /// What paths begin with in what is written: `/` on a machine.
+    /// The prefix of the paths in generated flags and configuration files: `/` on a real machine.
     pub root: Utf8PathBuf,
 }
 
 impl Controller {
-    /// Its certificates.
+    /// Returns the leaf certificates that this controller needs.
     #[must_use]
     pub fn leaves(&self) -> Vec<Wanted> {
         let endpoint = self.endpoint.iter().flat_map(|name| [name.clone(), format!("{}.{name}", self.machine.zone)]);
@@ -91,7 +91,7 @@ impl Controller {
         .leaves()
     }
 
-    /// Its programs, in the order in which they start.
+    /// Returns the controller's components in start order.
     #[must_use]
     pub fn services(&self) -> Vec<Service> {
         let first = [self.e2d()].into_iter().chain(self.authenticator());
@@ -111,7 +111,7 @@ impl Controller {
         [self.watchdog(), self.node_controller(), self.dns()].into_iter().chain(optional.into_iter().flatten())
     }
 
-    /// Its files, but for private keys and the certificates that belong to them.
+    /// Returns the generated files, except private keys and their certificates.
     #[must_use]
     pub fn files(&self) -> Vec<File> {
         let services = self.services();
@@ -125,7 +125,7 @@ impl Controller {
         files
     }
 
-    /// The kubeconfig of a metrics agent, which no unit of ours runs.
+    /// The kubeconfig for a metrics agent. `boot` does not run that agent.
     fn monitoring_kubeconfig(&self) -> File {
         File {
             path: format!("{FOLDER}/controller-monitoring.yaml").into(),
@@ -134,13 +134,13 @@ impl Controller {
         }
     }
 
-    /// The API server of this machine, as its own programs reach it.
+    /// Returns the loopback URL at which this machine's components reach its API server.
     #[must_use]
     pub fn own_api(&self) -> String {
         format!("https://{}", SocketAddr::new(Ipv4Addr::LOCALHOST.into(), self.cluster.api_port))
     }
 
-    /// A path as what is written names it.
+    /// Returns the path of a file in the configuration directory, as generated flags and files refer to it.
     fn path(&self, relative: &str) -> Utf8PathBuf {
         self.root.join(FOLDER).join(relative)
     }
@@ -149,7 +149,8 @@ impl Controller {
         self.path(&format!("{}.crt", trust.stem()))
     }
 
-    /// How a program of this machine reaches its own API server, with a certificate and key that it reads again when they change.
+    /// Returns a component's kubeconfig for the local API server. It refers to the certificate and key by path, so the
+    /// component reloads them when they change.
     fn kubeconfig(&self, user: &str, stem: &str) -> Zeroizing<String> {
         let [certificate, key] = ["crt", "key"].map(|ending| self.path(&format!("{stem}.{ending}")));
         let authority = self.authority(Trust::Kubernetes);
@@ -164,7 +165,8 @@ impl Controller {
         .to_yaml()
     }
 
-    /// How the scheduler and the controller manager serve their health and metrics: on loopback, to whom the API server lets.
+    /// Adds the flags that the scheduler and the controller manager share. They serve health and metrics on loopback,
+    /// and delegate authentication and authorization to the API server.
     fn serve_locally(&self, flags: Flags, stem: &str, kubeconfig: &Utf8Path) -> Flags {
         flags
             .set("bind-address", Ipv4Addr::LOCALHOST)
@@ -180,8 +182,8 @@ impl Controller {
     }
 }
 
-/// A document as YAML, which is read by programs that refuse what they do not know.
+/// Serializes a configuration file as YAML. The components that read it reject unknown fields.
 fn yaml(document: &serde_json::Value) -> String {
-    // Text, numbers, lists and maps: nothing in it can fail to be written.
+    // Strings, numbers, lists and maps always serialize.
     serde_saphyr::to_string(document).unwrap_or_default()
 }

@@ -38,7 +38,7 @@ pub(crate) fn service(cluster: &Cluster, domains: &[String]) -> Option<Service> 
     if cluster.cgroup_driver == CgroupDriver::Systemd {
         arguments.push("--link-stub".into());
     }
-    // Like the kubelet, it serves only its own machine and needs no restart lock.
+    // Like the kubelet, the relay serves only its own machine and needs no restart lock.
     Some(Service { program: Program::Kubelet, ..Service::daemon("kube-host-dns", arguments) })
 }
 
@@ -50,8 +50,8 @@ pub(crate) fn domains(cluster: &Cluster, domain: &str, tag_namespace: &str, api:
     routed_domains(peers.chain([domain.into()]), tag_namespace, &needed)
 }
 
-/// Leaves out what a machine must resolve before cluster DNS can start: the `needed` names or URLs, and a tag
-/// namespace such as `example.com`, which may hold a private registry.
+/// Returns the domains to route to cluster DNS. Excludes what a machine must resolve before cluster DNS can start: the
+/// `needed` names or URLs, and a tag namespace such as `example.com`, which may hold a private registry.
 fn routed_domains(clusters: impl Iterator<Item = String>, tag_namespace: &str, needed: &[&str]) -> Vec<String> {
     let host = |url: &str| {
         Some(format!(".{}", url.parse::<http::Uri>().ok()?.host()?.trim_end_matches('.').to_ascii_lowercase()))

@@ -7,7 +7,7 @@ use crate::{Error, Input, syntax};
 use std::net::SocketAddr;
 
 const PORT: u16 = 7983;
-/// Together these make the `forward` plugin's limit of 15. `resolv.conf` has at most three servers too.
+/// These two limits add up to the `forward` plugin's limit of 15 targets. `resolv.conf` also has at most three servers.
 const MAX_CONTROLLERS: usize = 12;
 const MAX_FALLBACKS: usize = 3;
 
@@ -35,9 +35,9 @@ pub(super) fn zones(input: &Input) -> Result<String> {
     Ok(block + "\n}")
 }
 
-/// Tries the controllers for reverse lookups that match no Service. They refuse addresses other than those of Nodes.
+/// Forwards reverse lookups that match no Service to the controllers, which refuse any address that is not a Node's.
 ///
-/// `next` does not apply to timeouts, so the upstream resolvers also end the list.
+/// `next` does not apply to timeouts, so the upstream resolvers are also appended to the list of targets.
 pub(super) fn reverse(input: &Input) -> Result<String> {
     let servers = servers(input)?;
     if servers.is_empty() {

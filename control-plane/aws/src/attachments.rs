@@ -28,7 +28,6 @@ pub struct Partial<T> {
 /// The attachment state of a network interface.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Interface {
-    /// Interface ID.
     pub id: String,
     /// Whether a new instance can use the interface.
     pub available: bool,
@@ -41,11 +40,9 @@ pub struct Interface {
 /// How an instance was launched.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Launch {
-    /// Instance ID.
     pub instance: String,
     /// Launch time, as Unix time in seconds.
     pub time: i64,
-    /// Instance type.
     pub instance_type: String,
     /// Whether the metadata service requires session tokens.
     pub requires_imds_v2: bool,

@@ -15,7 +15,6 @@ pub enum TemplateSource<'a> {
     Body(&'a str),
     /// An S3 object in the client's region.
     Object {
-        /// The bucket name.
         bucket: &'a str,
         /// The object key, which must not need URL encoding.
         key: &'a str,
@@ -40,23 +39,21 @@ pub enum ChangeSet {
     Failed(String),
 }
 
-/// What happens to a resource.
+/// The effect of a change set on a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ChangeAction {
-    /// It is created.
     Create,
-    /// It is modified in place.
+    /// The resource is modified in place.
     Update,
-    /// It is, or may be, deleted and created again.
+    /// The resource is, or may be, deleted and created again.
     Replace,
-    /// It is removed from the stack.
+    /// The resource is removed from the stack.
     Delete,
 }
 
 /// One entry of a change set.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResourceChange {
-    /// What happens to the resource.
     pub action: ChangeAction,
     /// The resource's name in the template.
     pub logical_id: String,

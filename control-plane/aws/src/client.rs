@@ -23,7 +23,6 @@ pub struct Aws {
 /// The IAM identity behind the credentials.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Caller {
-    /// The account ID.
     pub account: String,
     /// The ARN of the user or assumed role.
     pub arn: String,

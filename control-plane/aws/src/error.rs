@@ -26,7 +26,6 @@ pub enum ErrorKind {
 /// A request that failed after all retries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AwsError {
-    /// The class of failure.
     pub kind: ErrorKind,
     /// The IAM action, such as `ec2:DescribeVpcs`.
     pub action: &'static str,

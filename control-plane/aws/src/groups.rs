@@ -14,11 +14,8 @@ const PROTECTION_BATCH: usize = 50;
 /// The capacity settings of a group.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Size {
-    /// Minimum size.
     pub min: i32,
-    /// Maximum size.
     pub max: i32,
-    /// Desired capacity.
     pub desired: i32,
 }
 
@@ -36,9 +33,7 @@ impl fmt::Display for Size {
 /// An Auto Scaling group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Group {
-    /// Group name.
     pub name: String,
-    /// Capacity settings.
     pub size: Size,
     /// Launch template version for new instances.
     pub template_version: Option<String>,
@@ -51,7 +46,6 @@ pub struct Group {
 /// An instance in a group.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupInstance {
-    /// Instance ID.
     pub id: String,
     /// Lifecycle state, such as `InService` or `Terminating:Wait`.
     pub lifecycle: String,

@@ -8,11 +8,11 @@ use std::net::IpAddr;
 use tokio::sync::OnceCell;
 
 const DOCUMENT: &str = "/latest/dynamic/instance-identity/document";
-/// Their names, and below it the value of each. They are there if the instance was started so.
+/// Lists the tag names; each value is at a subpath. Exists only if tags in instance metadata are enabled.
 const TAGS: &str = "/latest/meta-data/tags/instance";
 const TARGET_STATE: &str = "/latest/meta-data/autoscaling/target-lifecycle-state";
 
-/// What AWS says of a machine.
+/// An EC2 instance's identity document and tags.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Identity {
@@ -24,23 +24,23 @@ pub struct Identity {
     pub availability_zone: String,
     /// Such as `us-west-2`.
     pub region: String,
-    /// The address that others in the network reach it by.
+    /// The instance's private address in the VPC.
     pub private_ip: IpAddr,
-    /// Its tags; none if it may not see them.
+    /// The instance's tags; empty unless tags in instance metadata are enabled.
     #[serde(skip)]
     pub tags: BTreeMap<String, String>,
 }
 
-/// Why it is not known.
+/// Why instance metadata could not be read.
 #[derive(Debug, thiserror::Error)]
 pub enum IdentityError {
-    /// There is no such service here, or it refused.
+    /// The metadata service is unreachable, or rejected the request.
     #[error("cannot read the instance identity from EC2 instance metadata")]
     Ask(#[source] Box<ImdsError>),
-    /// It said something else.
+    /// The identity document is malformed.
     #[error("EC2 instance metadata returned an invalid identity document")]
     Document(#[from] serde_json::Error),
-    /// The environment forbids the request.
+    /// `AWS_EC2_METADATA_DISABLED` is true.
     #[error("cannot read EC2 instance metadata: AWS_EC2_METADATA_DISABLED is true")]
     Disabled,
 }
@@ -74,7 +74,7 @@ async fn get_or_empty(client: &Client, path: &str) -> Result<String, IdentityErr
 }
 
 impl Identity {
-    /// Asks for it. Where there is no AWS this takes some seconds.
+    /// Reads the identity and tags from instance metadata. Outside EC2, this takes a few seconds to fail.
     pub async fn ask() -> Result<Self, IdentityError> {
         let metadata = Metadata::default();
         let client = metadata.client().await?;

@@ -8,9 +8,7 @@ use crate::stacks::text;
 /// An AMI.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Image {
-    /// The image ID.
     pub id: String,
-    /// The image name.
     pub name: String,
     /// The creation time in ISO 8601, which sorts chronologically.
     pub created: String,

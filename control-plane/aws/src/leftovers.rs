@@ -9,7 +9,6 @@ use aws_sdk_ec2::types::NetworkInterfaceStatus;
 /// A network interface that uses a security group, and so prevents the group's deletion.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct GroupMember {
-    /// The interface ID.
     pub id: String,
     /// The description, which identifies the creator.
     pub description: String,

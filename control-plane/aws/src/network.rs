@@ -13,23 +13,17 @@ pub(crate) const SMALL_PAGE_SIZE: i32 = 100;
 
 type Tags = BTreeMap<String, String>;
 
-/// A VPC.
 #[derive(Clone, Debug, Default)]
 pub struct Vpc {
-    /// The VPC ID.
     pub id: String,
     /// All associated IPv4 blocks.
     pub cidrs: Vec<String>,
 }
 
-/// A subnet.
 #[derive(Clone, Debug, Default)]
 pub struct Subnet {
-    /// The subnet ID.
     pub id: String,
-    /// The ID of its VPC.
     pub vpc_id: String,
-    /// The availability zone.
     pub zone: String,
     /// Tag values by key.
     pub tags: Tags,
@@ -38,7 +32,6 @@ pub struct Subnet {
 /// A route table and the subnets that use it.
 #[derive(Clone, Debug, Default)]
 pub struct SubnetRouting {
-    /// The route table ID.
     pub id: String,
     /// The explicitly associated subnets.
     pub subnets: Vec<String>,

@@ -9,7 +9,6 @@ use std::collections::BTreeMap;
 pub struct Stack {
     /// The ARN, which still identifies the stack after its deletion.
     pub id: String,
-    /// The stack name.
     pub name: String,
     /// The status, such as `CREATE_COMPLETE`.
     pub status: String,
@@ -37,7 +36,6 @@ pub struct StackResource {
 /// A status change of a stack or of one of its resources.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StackEvent {
-    /// The event's unique ID.
     pub id: String,
     /// The resource, with its new status.
     pub resource: StackResource,

@@ -9,7 +9,8 @@ use std::str::FromStr;
 pub struct Domain {
     pub(crate) nodes: Name,
     pub(crate) services: Name,
-    /// The name that the `kubernetes` plugin resolves to the cluster's DNS Service, which serves our zones on port 53.
+    /// The name that the `kubernetes` plugin resolves to the cluster's DNS Service, which serves these zones on port
+    /// 53.
     pub(crate) name_server: Name,
     pub(crate) mailbox: Name,
 }

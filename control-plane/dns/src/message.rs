@@ -21,7 +21,8 @@ pub(crate) enum Transport {
     Tcp,
 }
 
-/// Returns `None` for anything but a query: answering a response could start an endless exchange.
+/// Returns the encoded response, or `None` if the message is not a query: answering a response could start an endless
+/// exchange.
 pub(crate) fn respond(
     query: &[u8],
     transport: Transport,

@@ -47,7 +47,8 @@ impl Nodes {
         Some(if next.strip_prefix(&key)?.is_empty() { addresses } else { &[] })
     }
 
-    /// An address has several names while the Node of a replaced instance still exists.
+    /// Returns the names of the Nodes with this address. There are several while the Node of a replaced instance still
+    /// exists.
     pub(crate) fn names(&self, address: IpAddr) -> impl Iterator<Item = &str> {
         let entries = self.by_address.range((address, String::new())..);
         entries.take_while(move |(other, _)| *other == address).map(|(_, name)| name.as_str())

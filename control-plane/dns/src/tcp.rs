@@ -13,7 +13,7 @@ pub(crate) const MAX_CONNECTIONS: usize = 256;
 const EXCHANGE_TIMEOUT: Duration = Duration::from_secs(15);
 const ACCEPT_RETRY: Duration = Duration::from_millis(100);
 
-/// At the limit, the oldest connection is closed, so that idle clients cannot lock out new ones.
+/// Serves TCP connections. At the limit, closes the oldest one, so that idle clients cannot lock out new ones.
 pub(crate) async fn serve<R>(
     listener: &TcpListener,
     respond: impl Fn(Vec<u8>) -> R + Clone + Send + Sync + 'static,

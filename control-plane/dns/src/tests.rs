@@ -14,7 +14,7 @@ fn unsynced() -> Zones {
     Zones::new(&["Prod.test.", "cluster.local"].map(|domain| domain.parse().unwrap()))
 }
 
-/// The service `many` has `count` instances.
+/// Returns synced test zones, in which the service `many` has `count` instances.
 fn zones(count: u32) -> Zones {
     let mut nodes = Nodes::default();
     for (name, addresses) in [("a", "10.0.0.1 fd00::1 10.0.0.1"), ("ip-2.ec2.internal", "10.0.1.0"), ("new", "")] {

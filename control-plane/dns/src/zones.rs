@@ -79,7 +79,8 @@ impl Zones {
         if answer.records.is_empty() && !self.services.is_synced { ResponseCode::ServFail.into() } else { answer }
     }
 
-    /// Only the addresses of Nodes are ours. NXDOMAIN for any other would hide the VPC's PTR records.
+    /// Answers reverse lookups for Node addresses only. NXDOMAIN for any other address would hide the VPC's PTR
+    /// records.
     fn reverse(&self, name: &Name, kind: RecordType) -> Option<Answer> {
         let (address, domain) = (reverse_address(name)?, self.domains.first()?);
         let Some(nodes) = &self.nodes else { return Some(ResponseCode::ServFail.into()) };
@@ -89,7 +90,8 @@ impl Zones {
     }
 }
 
-/// The parser also accepts the names of networks, which the round trip excludes.
+/// Parses a reverse-lookup name. hickory's parser also accepts the names of whole networks, which the round trip
+/// rejects.
 fn reverse_address(name: &Name) -> Option<IpAddr> {
     let address = name.parse_arpa_name().ok()?.addr();
     (Name::from(address) == *name).then_some(address)
@@ -136,7 +138,7 @@ impl Question<'_> {
         Answer { soa: Some(Record::from_rdata(self.zone.clone(), NEGATIVE_TTL, self.soa())), ..code.into() }
     }
 
-    /// Without zone transfers, only the negative TTL has an effect.
+    /// Returns the SOA data. There are no zone transfers, so only its negative TTL has an effect.
     fn soa(&self) -> RData {
         let Domain { name_server, mailbox, .. } = self.domain;
         RData::SOA(SOA::new(name_server.clone(), mailbox.clone(), 1, 3600, 600, 86400, NEGATIVE_TTL))

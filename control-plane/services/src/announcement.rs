@@ -7,16 +7,14 @@ use crate::service::{MAX_SERVICES, Name};
 use serde::{Deserialize, Serialize};
 use std::num::NonZeroU16;
 
-/// The services of one advertiser. They have no address of their own: it is the advertiser's.
+/// The services of one advertiser. They all use the advertiser's address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Announcement(pub Vec<Instance>);
 
 /// One service of an advertiser.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Instance {
-    /// Service name.
     pub name: Name,
-    /// Service port.
     pub port: NonZeroU16,
     /// Whether the check passes.
     pub is_healthy: bool,

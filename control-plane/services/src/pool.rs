@@ -17,14 +17,16 @@ pub const PORT: u16 = 7985;
 /// The default gossip port of advertisers. It differs from [`PORT`] so that a controller can run both.
 pub const ADVERTISER_PORT: u16 = 7986;
 
-/// Failure detection. Suspicion lasts three times as long with 1,000 members, so e2d's defaults would exceed 5 s.
+/// Failure detection timing. Suspicion lasts three times as long with 1,000 members, so with e2d's defaults detection
+/// would take more than 5 s.
 pub const TIMING: Timing = Timing {
     probe_period: Duration::from_millis(300),
     probe_rtt: Duration::from_millis(120),
     suspicion: Duration::from_millis(800),
 };
 
-/// Advertisers retry an unreachable seed about every 2 s.
+/// Time from reaching the pool until the catalog counts as synced. Advertisers retry an unreachable seed about every 2
+/// s.
 const SYNC_TIME: Duration = Duration::from_secs(3);
 
 /// A running member of the pool. It stops when the last clone is dropped.
@@ -110,7 +112,8 @@ impl Pool {
     }
 }
 
-/// A stable ID that needs no disk. With random IDs, a crash-looping advertiser would fill every member's item table.
+/// Derives a node ID from the address, so that it is stable without a disk. With random IDs, a crash-looping advertiser
+/// would fill every member's item table.
 fn node_at(address: SocketAddr) -> NodeId {
     let hash = digest(&SHA256, address.to_string().as_bytes());
     NodeId(u64::from_be_bytes(std::array::from_fn(|index| hash.as_ref()[index])))

@@ -13,9 +13,7 @@ use std::io;
 #[derive(Debug, thiserror::Error)]
 #[error("step {step} failed")]
 pub struct BootError {
-    /// The step that failed.
     pub step: Step,
-    /// The cause.
     pub source: Cause,
 }
 
@@ -40,7 +38,8 @@ pub enum Cause {
     /// RBAC objects or Node labels could not be applied.
     #[error(transparent)]
     Registration(#[from] RegistrationError),
-    /// The secret store belongs to another cluster, or this machine missed a CA rotation.
+    /// The installed CA is not in the secret store: the store belongs to another cluster, or this machine missed a CA
+    /// rotation.
     #[error(
         "{0} does not match the CA in the secret store; check --secrets, or delete the file if this machine missed a CA rotation"
     )]
@@ -56,9 +55,7 @@ pub enum Cause {
     /// A file cannot be read or written.
     #[error("cannot read or update {path}")]
     File {
-        /// The file.
         path: Utf8PathBuf,
-        /// The operating system's error.
         source: io::Error,
     },
 }

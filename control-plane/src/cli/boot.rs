@@ -197,7 +197,7 @@ pub(super) fn pick<'a>(
     })
 }
 
-/// The users of this machine that own files.
+/// The UID and GID of each component's system user.
 #[derive(Default)]
 struct Users(BTreeMap<Program, Owner>);
 

@@ -122,7 +122,7 @@ pub(super) fn warn(path: &Utf8Path, warnings: &[String]) {
     }
 }
 
-/// Exits with 78, because a retry cannot fix the cluster file.
+/// Converts a cluster file error to a failure with exit code 78, because a retry cannot fix it.
 pub(super) fn refused(error: FileError) -> Failure {
     Failure::with_hint(Exit::BadConfiguration, error, "`control-plane config schema` describes every field")
         .reason(Code::InvalidClusterFile)

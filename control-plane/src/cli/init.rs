@@ -55,7 +55,8 @@ impl InitArgs {
         Ok(())
     }
 
-    /// Values are written as JSON, which is valid YAML whatever they contain.
+    /// Returns the text of the starter cluster file. Values are written as JSON, which is valid YAML whatever they
+    /// contain.
     fn starter(&self) -> String {
         format!(
             include_str!("init.yaml.in"),

@@ -84,7 +84,8 @@ impl LocalArgs {
             LocalVerb::Up(args) => args.setting().and_then(|setting| commands::up(&place, Some(&setting))),
             LocalVerb::Status(args) => return args.carry_out(&place),
             LocalVerb::Kubeconfig => {
-                // First, so that nobody who takes what is not there reaches another cluster by that.
+                // Print the path before writing the file. Otherwise a failure would leave `KUBECONFIG=$(...)` empty,
+                // and kubectl would fall back to another cluster.
                 output::print(&format!("{}\n", place.kubeconfig()))?;
                 commands::write_kubeconfig(&place)
             }
@@ -154,7 +155,7 @@ impl StatusArgs {
     }
 }
 
-/// What a program and all that it started hold in memory.
+/// Returns the total resident memory of a component and the processes that it started.
 fn memory_megabytes(pid: u32) -> u64 {
     let own = session::processes(&[pid]).into_iter();
     let kilobytes = own.filter_map(|pid| {

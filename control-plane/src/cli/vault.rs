@@ -14,17 +14,17 @@ use std::str::FromStr;
 use std::sync::Once;
 use zeroize::Zeroizing;
 
-/// What a path in AWS Systems Manager begins with.
+/// The prefix of a Parameter Store location.
 const SSM: &str = "ssm:";
 
 const INVALID_POOL_KEY: &str = "store the previous key again, or a new one from `openssl rand -base64 32`";
 
-/// A vault, not yet opened.
+/// The location of a secret store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum VaultPlace {
-    /// A folder of this machine.
+    /// A local directory.
     Folder(Utf8PathBuf),
-    /// A path in AWS Systems Manager, such as `/Infrastructure/prod/k8s-controllers/prod`.
+    /// A Parameter Store path, such as `/Infrastructure/prod/k8s-controllers/prod`.
     Parameters(String),
 }
 
@@ -97,7 +97,8 @@ impl VaultPlace {
         Err(Failure::advise(error, hint).reason(code))
     }
 
-    /// Describes a location that is valid but unlikely to be meant. CA keys may already be stored there.
+    /// Returns a warning if the location is valid but probably a mistake. It is not an error, because CA keys may
+    /// already be stored there.
     fn warning(&self) -> Option<String> {
         let (text, is_directory) = match self {
             Self::Folder(path) => (path.as_str(), true),

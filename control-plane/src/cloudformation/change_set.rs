@@ -9,7 +9,8 @@ use jiff::Timestamp;
 use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_mins(10);
-/// How long a new change set may be missing. After that, the execution of another one has deleted it.
+/// How long a new change set may be reported as not found. If it is still missing, the execution of another change set
+/// has deleted it.
 const PROPAGATION: Duration = Duration::from_secs(30);
 
 /// A change set with a unique name, so that concurrent and interrupted runs do not collide.

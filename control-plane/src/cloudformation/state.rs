@@ -37,13 +37,13 @@ pub(super) fn is_busy(stack: &Stack) -> bool {
 pub(crate) enum StackState {
     #[default]
     Absent,
-    /// Its first change set was never executed. It can be created or deleted.
+    /// The stack's first change set was never executed. The stack can be created or deleted.
     Draft,
-    /// Its creation or deletion failed. It can only be deleted.
+    /// Creation or deletion failed. The stack can only be deleted.
     Broken,
     /// The rollback of an update failed, and must be resumed before the next update.
     RollbackFailed,
-    /// It can be updated.
+    /// The stack can be updated.
     Ready,
 }
 

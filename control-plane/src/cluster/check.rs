@@ -4,23 +4,23 @@ use super::{Cluster, ClusterFile};
 use std::collections::BTreeSet;
 use std::fmt;
 
-/// The fewest and the most bits of a Services' range that are left for addresses: 64 to a million of them (the API server's bounds).
+/// The allowed number of host bits in `service_cidr`: 64 to about a million addresses (the API server's bounds).
 const HOST_BITS: std::ops::RangeInclusive<u8> = 6..=20;
 
-/// What a DNS label is (RFC 1123), in lower case.
+/// The syntax of a lowercase DNS label (RFC 1123), for error messages.
 const LABEL: &str = "1-63 characters of a-z, 0-9 and '-', alphanumeric at both ends";
-/// A DNS name has 253 characters at most, and before these come `kubernetes.default.svc.` or a zone.
+/// A DNS name has at most 253 characters, and `kubernetes.default.svc.` or a zone is prepended to these domains.
 const LONGEST_DOMAIN: usize = 253 - "kubernetes.default.svc.".len();
-/// The longest time for which e2d keeps backups.
+/// The longest backup retention that e2d supports.
 const MOST_DAYS: u32 = 365;
 const KUBERNETES_MINORS: [&str; 3] = ["1.34", "1.35", "1.36"];
 
-/// Something that cannot be.
+/// A validation error in a cluster file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {
-    /// The cluster that it is about; empty for the file as a whole.
+    /// The affected cluster; empty if the problem is in a top-level field.
     pub cluster: String,
-    /// What is wrong, and what would do.
+    /// The message: what is invalid, and what is expected.
     pub what: String,
 }
 
@@ -30,7 +30,7 @@ impl fmt::Display for Problem {
     }
 }
 
-/// Everything that is wrong, in the order of the file.
+/// Returns all validation errors, in file order.
 pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
     let mut found = Vec::new();
     let mut names = BTreeSet::new();
@@ -140,7 +140,7 @@ fn of_controllers(cluster: &Cluster) -> Vec<String> {
     whats
 }
 
-/// Whether a text is a DNS name that others may stand before.
+/// Returns whether `name` is a lowercase DNS name that is short enough to have subdomains.
 pub(crate) fn is_domain(name: &str) -> bool {
     name.len() <= LONGEST_DOMAIN && name.split('.').all(is_label)
 }
@@ -152,7 +152,8 @@ pub(super) fn is_url(text: &str) -> bool {
     })
 }
 
-/// Whether an API server takes a text that is no URL for an issuer, as those of old are called: without a colon.
+/// Returns whether `text` is a valid non-URL service account issuer, like the legacy issuer name. The API server
+/// accepts those only without a colon.
 fn is_plain(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-._/".contains(&byte))
 }

@@ -4,15 +4,15 @@
 
 use serde_json::{Map, Value};
 
-/// Keys that are called otherwise now.
+/// Pulumi config keys and the cluster file fields that replace them.
 const RENAMED: [(&str, &str); 3] =
     [("aws:region", "region"), ("ami:id_override", "ami_id"), ("ami:name_prefix_override", "ami_name_prefix")];
-/// Keys beside `config`, which are about who may read it.
+/// Pulumi's own top-level keys besides `config`, which configure secret encryption and access.
 const OF_THE_TOOL: [&str; 4] = ["encryptionsalt", "encryptedkey", "secretsprovider", "environment"];
-/// Before the keys of the stack itself.
+/// The prefix of the stack's own config keys.
 const STACK: &str = "k8s-controllers:";
 
-/// The same as a file of today. `None`: it is one.
+/// Converts a stack file to the cluster file format. Returns `None` if `tree` is not a stack file.
 pub(super) fn convert(tree: Value) -> Result<Option<Value>, String> {
     let Value::Object(mut top) = tree else { return Ok(None) };
     let Some(Value::Object(config)) = top.remove("config") else { return Ok(None) };
@@ -37,7 +37,7 @@ pub(super) fn convert(tree: Value) -> Result<Option<Value>, String> {
     Ok(Some(Value::Object(file)))
 }
 
-/// A value that `pulumi config set` wrote as text, as what it says.
+/// Parses the structured and numeric values that `pulumi config set` stores as strings. Returns other values unchanged.
 fn told(key: &str, value: Value) -> Value {
     let text = value
         .as_str()
@@ -45,7 +45,7 @@ fn told(key: &str, value: Value) -> Value {
     text.and_then(|text| serde_json::from_str(text).ok()).unwrap_or(value)
 }
 
-/// Where a value is `{secure: ...}`, as Pulumi names places.
+/// Returns the path, in Pulumi's syntax, of the first encrypted (`{secure: ...}`) value.
 fn encrypted(value: &Value, path: &str) -> Option<String> {
     match value {
         Value::Object(map) if map.len() == 1 && map.contains_key("secure") => Some(path.to_owned()),
@@ -55,10 +55,10 @@ fn encrypted(value: &Value, path: &str) -> Option<String> {
     }
 }
 
-/// The values of a chart: there, null takes a default away.
+/// The key of a chart's Helm values. Nulls under it are kept, because in Helm a null removes a default.
 const OF_CHARTS: &str = "values";
 
-/// Of old, null said that the default counts.
+/// Removes null fields, which in the Pulumi module select the default.
 fn without_nulls(value: Value) -> Value {
     match value {
         Value::Object(map) => {

@@ -19,7 +19,7 @@ converts it. Unless it sets `k8s-controllers:public_base_domain` itself, it inhe
 file wins; lists are not merged, and Jinja templates are refused.
 ";
 
-/// All fields, each type in a section of its own.
+/// Returns the reference page as Markdown, with one section per type.
 #[must_use]
 pub fn page() -> String {
     let schema = schemars::schema_for!(ClusterFile).to_value();
@@ -54,7 +54,7 @@ fn section(page: &mut String, name: &str, schema: &Value, types: &Value) {
     }
 }
 
-/// What a field holds: a type, one of a few words, or the section that describes it.
+/// Describes a field's type: a JSON type, the values of an enum, or a link to the type's section.
 fn kind(property: &Value, types: &Value) -> String {
     if let Some(name) = property["$ref"].as_str().and_then(|path| path.rsplit('/').next()) {
         let words = types[name]["oneOf"].as_array().into_iter().flatten().filter_map(|word| word["const"].as_str());

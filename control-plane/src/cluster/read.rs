@@ -9,31 +9,26 @@ use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 use std::io;
 
-/// Why a cluster file is of no use.
+/// Why a cluster file could not be loaded.
 #[derive(Debug, thiserror::Error)]
 pub enum FileError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("cannot read cluster file {path}")]
     Read {
-        /// The file.
         path: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// It is not what a cluster file is.
+    /// The file is too large, is not valid YAML, or does not match the schema.
     #[error("cannot parse {path}: {why}")]
     Form {
-        /// The file.
         path: Utf8PathBuf,
-        /// Where, and what is wrong, with what was perhaps meant.
+        /// The location and the problem, with a spelling suggestion if there is one.
         why: String,
     },
-    /// It can be understood, and says what cannot be.
+    /// The file parses, but has invalid values.
     #[error("{path} has invalid values:{}", list(.problems))]
     Problems {
-        /// The file.
         path: Utf8PathBuf,
-        /// All that is wrong.
         problems: Vec<Problem>,
     },
 }
@@ -47,7 +42,7 @@ pub fn read(path: &Utf8Path) -> Result<ClusterFile, FileError> {
     read_with_warnings(path).map(|(file, _)| file)
 }
 
-/// Like [`read`], and also describes the values that are accepted but unlikely to be meant.
+/// Like [`read`], and also returns warnings about values that are accepted but are probably mistakes.
 pub(crate) fn read_with_warnings(path: &Utf8Path) -> Result<(ClusterFile, Vec<String>), FileError> {
     let text = load(path).map_err(|source| match source.kind() {
         io::ErrorKind::FileTooLarge => FileError::Form { path: path.into(), why: source.to_string() },

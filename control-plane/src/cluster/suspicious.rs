@@ -1,4 +1,4 @@
-//! Finds values in a valid cluster file that cannot be meant. Pure.
+//! Finds values in a valid cluster file that are probably mistakes. Pure.
 //!
 //! These are warnings, because earlier releases deployed such files, and their stacks must remain operable. A warning
 //! names the field and quotes only keys, since values may be secret.

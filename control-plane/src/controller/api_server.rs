@@ -12,9 +12,9 @@ use zeroize::Zeroizing;
 const AUDIT_POLICY: &str = "audit-policies/policy.yaml";
 const AUTHENTICATION: &str = "authentication.yaml";
 const ENCRYPTION: &str = "encryption.yaml";
-/// Who issues tokens of service accounts in a cluster without a public name.
+/// The service account token issuer of a cluster without a public endpoint.
 const ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
-/// The client port of the etcd on this machine.
+/// The client URL of the local etcd member.
 const ETCD: &str = "https://127.0.0.1:2379";
 
 impl Controller {
@@ -59,16 +59,17 @@ impl Controller {
             .set("service-account-key-file", self.path(verifying_key))
             .set("service-account-signing-key-file", self.path(signing_key))
             .set("service-cluster-ip-range", self.cluster.service_cidr)
-            // It is not ready any more and serves on, until everybody has heard of that.
+            // Keep serving after `/readyz` starts to fail, until clients have noticed.
             .set("shutdown-delay-duration", "5s")
             // Otherwise an open exec or log stream delays the shutdown, and e2d's final delta, by a minute.
             .set("shutdown-send-retry-after", true)
-            // Else it waits for a minute for watches that would go on for ever.
+            // Otherwise the shutdown waits a minute for watches, which never end on their own.
             .set("shutdown-watch-termination-grace-period", "5s");
         let flags = pair(flags, ["tls-cert-file", "tls-private-key-file"], "pki/apiserver")
             .set("tls-cipher-suites", CIPHER_SUITES.join(","))
             .set("tls-min-version", "VersionTLS12");
-        // The first issues. All are taken, so that tokens outlive a change of the first.
+        // The first issuer is used for new tokens. All are accepted, so existing tokens stay valid when the first
+        // changes.
         let own = self.endpoint.iter().map(|endpoint| format!("https://{endpoint}:443")).chain([ISSUER.into()]);
         let given = &self.cluster.service_account_issuers;
         let issuers = given.iter().cloned().chain(own.filter(|issuer| !given.contains(issuer)));
@@ -101,13 +102,13 @@ impl Controller {
         }
     }
 
-    /// What it reads again when that changes.
+    /// Returns the files that the API server reloads without a restart.
     pub(super) fn api_server_files() -> [File; 1] {
         [File::public(format!("{FOLDER}/{AUTHENTICATION}"), authentication())]
     }
 }
 
-/// Who shows nothing may ask for nothing but health.
+/// Returns the authentication configuration, which limits anonymous requests to the health endpoints.
 fn authentication() -> String {
     let conditions = ["/livez", "/readyz", "/healthz"].map(|path| json!({"path": path}));
     yaml(&json!({
@@ -117,8 +118,8 @@ fn authentication() -> String {
     }))
 }
 
-/// What is written to the audit log: who did what, with bodies only of changes of Pods and of questions about rights. No body of a Secret is
-/// ever written.
+/// Returns the audit policy. It logs request metadata, with bodies only for Pod changes and `SubjectAccessReview`
+/// requests. The body of a Secret is never logged.
 fn audit_policy() -> String {
     let resources = |group: &str, names: &[&str]| json!([{"group": group, "resources": names}]);
     let leases = resources("coordination.k8s.io", &["leases"]);
@@ -128,7 +129,7 @@ fn audit_policy() -> String {
         "omitStages": ["RequestReceived"],
         "rules": [
             {"level": "None", "nonResourceURLs": ["/healthz*", "/livez*", "/readyz*", "/logs", "/metrics", "/swagger*", "/openapi*", "/version"]},
-            // Signs of life, every two seconds, which would leave no room for anything else.
+            // Lease renewals occur every two seconds, and would flood the log.
             {"level": "None", "resources": leases, "users": ["system:kube-controller-manager", "system:kube-scheduler", "system:apiserver"]},
             {"level": "None", "resources": leases, "userGroups": ["system:nodes", "cloud-lifecycle-controller"]},
             // The node controller polls.
@@ -143,14 +144,15 @@ fn audit_policy() -> String {
     }))
 }
 
-/// Secrets are encrypted with the first key, and read with each; what was written in clear before is read too.
+/// Returns the encryption configuration. Secrets are encrypted with the first key and decrypted with any key. Secrets
+/// stored unencrypted remain readable.
 fn encryption(keys: &str) -> Zeroizing<String> {
     let mut text = Zeroizing::new(String::with_capacity(keys.len() * 2 + 1024));
     text.push_str("apiVersion: apiserver.config.k8s.io/v1\nkind: EncryptionConfiguration\nresources:\n");
     text.push_str("- resources: [secrets]\n  providers:\n  - secretbox:\n      keys:\n");
-    // They were looked at when they were read.
+    // The keys were validated when they were read from the secret store.
     for (name, key) in encryption_keys(keys).unwrap_or_default() {
-        // A name of digits alone would be a number.
+        // Quote the name, or YAML would parse an all-digit name as a number.
         for part in ["      - name: \"", name, "\"\n        secret: ", key, "\n"] {
             text.push_str(part);
         }

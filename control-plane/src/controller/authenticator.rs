@@ -14,11 +14,11 @@ const PORT: u16 = 21362;
 const HEALTH_PORT: u16 = 21363;
 
 impl Controller {
-    /// `None` where nobody is known by AWS's identities.
+    /// Returns `None` if IAM authentication is disabled.
     pub(super) fn authenticator(&self) -> Option<Service> {
         let flags = Flags::default()
             .set("address", Ipv4Addr::LOCALHOST)
-            // A mapping that both have is taken from the first.
+            // If both backends map an identity, the first wins.
             .set("backend-mode", "EKSConfigMap,CRD")
             .set("cluster-id", &self.name)
             .set("kubeconfig", self.path(KUBECONFIG))
@@ -40,12 +40,12 @@ impl Controller {
         })
     }
 
-    /// It makes a certificate for itself when it first starts, and keeps that.
+    /// Returns the state directory, where the authenticator stores the certificate that it generates on first start.
     fn authenticator_state(&self) -> Utf8PathBuf {
         self.root.join("var/lib/aws-iam-authenticator")
     }
 
-    /// How the API server reaches it.
+    /// Returns the kubeconfig with which the API server calls the authenticator's webhook.
     pub(super) fn webhook(&self) -> Option<File> {
         let server = format!("https://{}:{PORT}/authenticate", Ipv4Addr::LOCALHOST);
         let certificate = self.authenticator_state().join("cert.pem");
@@ -61,7 +61,7 @@ impl Controller {
     }
 }
 
-/// The part of AWS that a region is in, by whose hosts tokens are signed.
+/// Returns the AWS partition of a region. It determines which STS hosts the authenticator accepts in tokens.
 fn partition(region: &str) -> &'static str {
     match region {
         _ if region.starts_with("cn-") => "aws-cn",

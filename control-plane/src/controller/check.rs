@@ -5,15 +5,15 @@ use crate::cluster::is_domain;
 use crate::machine::is_part;
 use e2d_pki::LONGEST_VALUE;
 
-/// How many controllers there may be: etcd wants an odd number, and gains nothing by more.
+/// The allowed numbers of controllers. etcd needs an odd number of members, and gains nothing from more than five.
 const SIZES: [usize; 3] = [1, 3, 5];
 /// The ports of etcd, e2d, DNS, the kubelet, the controller manager, the scheduler and the authenticator.
 const TAKEN: [u16; 14] = [2379, 2380, 7980, 7981, 7982, 7983, 7984, 7985, 10248, 10250, 10257, 10259, 21362, 21363];
-/// What comes before a Node's name in its certificate.
+/// The prefix of the Node name in a kubelet certificate's common name.
 const NODE: &str = "system:node:";
 
 impl Controller {
-    /// Everything that its programs would not survive.
+    /// Returns the configuration errors that would keep a component from running.
     #[must_use]
     pub fn problems(&self) -> Vec<String> {
         let Self { machine, cluster, controllers, .. } = self;

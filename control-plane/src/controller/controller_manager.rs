@@ -8,9 +8,10 @@ use e2d_pki::cluster::{Program, Trust};
 const KUBECONFIG: &str = "kube-controller-manager.yaml";
 const STEM: &str = "pki/controller-manager";
 const PORT: u16 = 10257;
-/// The Kubernetes authority's key and that of service accounts, as this program may read them.
+/// The controller manager's own copies of the Kubernetes CA key and the service account signing key.
 pub(crate) const KEYS: [&str; 2] = ["controller-manager/ca.key", "controller-manager/service_account.key"];
-/// The certificate of the authority that issues: it ends where it finds several, as there are while one follows another.
+/// A file with only the signing CA's certificate. The controller manager exits if it finds several, as the bundle has
+/// during a CA rotation.
 const ISSUER: &str = "controller-manager/ca.crt";
 
 impl Controller {
@@ -48,7 +49,7 @@ impl Controller {
     }
 
     fn issuer(&self) -> File {
-        // A certificate that does not belong to its key is named where leaves are issued.
+        // A CA certificate that does not match its key is reported when the leaf certificates are issued.
         let certificate = self.secrets.authority(Trust::Kubernetes).map(|authority| authority.certificate_pem());
         File::public(format!("{FOLDER}/{ISSUER}"), certificate.unwrap_or_default())
     }

@@ -4,7 +4,7 @@ use super::Controller;
 use crate::cluster::Cluster;
 use crate::tree::File;
 
-/// What reads [`Controller::resolver_files`] when it starts. Either may not be there.
+/// The resolver units that read [`Controller::resolver_files`] at startup. Either may be missing.
 pub(crate) const RESOLVERS: [&str; 2] = ["dnsmasq", "systemd-resolved"];
 
 impl Controller {
@@ -29,7 +29,7 @@ pub(crate) fn resolver_files(cluster: &Cluster, domains: &[String]) -> Vec<File>
     let delegate = format!("[Delegate]\nDNS={server}\nDomains=~{}\n", domains.join(" ~"));
     vec![
         File::public("etc/dnsmasq.d/cluster.conf", format!("server=/{}/{server}\n", domains.join("/"))),
-        // Since systemd 258. A server for all of the machine would be asked for every name.
+        // Requires systemd 258. A global DNS server would instead receive the queries for every name.
         File::public("etc/systemd/dns-delegate.d/cluster.dns-delegate", delegate),
     ]
 }

@@ -14,20 +14,20 @@ use std::collections::BTreeMap;
 use std::fmt;
 use zeroize::Zeroizing;
 
-/// What the vault has, by name.
+/// The cluster's CAs and shared keys from the secret store, by name.
 #[derive(Clone, Default)]
 pub struct SharedSecrets(BTreeMap<String, Zeroizing<String>>);
 
-/// Why the cluster's secrets are not there.
+/// Why the cluster's secrets could not be read.
 #[derive(Debug, thiserror::Error)]
 pub enum MissingSecret {
-    /// The vault.
+    /// A request to the secret store failed.
     #[error(transparent)]
     Vault(#[from] VaultError),
-    /// What the API server encrypts Secrets with cannot be used.
+    /// This line of the API server's Secret encryption keys is invalid.
     #[error("line {0} of {ENCRYPTION_KEYS} is invalid: expected a unique name, a space and a base64 32-byte key")]
     EncryptionKey(usize),
-    /// It lacks one, and it is not a controller's to make that.
+    /// A required secret is missing. Controllers never generate secrets.
     #[error("secret {0} not found in the secret store")]
     NoSecret(String),
     /// The service pool's key is malformed.
@@ -49,7 +49,7 @@ impl MissingSecret {
 }
 
 impl SharedSecrets {
-    /// Reads all of them.
+    /// Reads all required secrets, and validates the encryption keys.
     pub async fn read(vault: &dyn Vault) -> Result<Self, MissingSecret> {
         let mut shared = Self::default();
         for (name, _) in names() {
@@ -86,7 +86,7 @@ impl SharedSecrets {
         self.0.get(pool_key::NAME).cloned().unwrap_or_else(|| PoolKey::derive(&self.get(GOSSIP_KEY)))
     }
 
-    /// One of the cluster's authorities, with its key.
+    /// Loads one of the cluster's CAs with its private key.
     pub fn authority(&self, trust: Trust) -> Result<Authority, AuthorityError> {
         let [certificate, key] = ["crt", "key"].map(|ending| self.get(&format!("{}.{ending}", trust.stem())));
         Authority::from_pem(certificate.as_bytes(), key.as_bytes())
@@ -97,7 +97,7 @@ impl SharedSecrets {
     }
 }
 
-/// Tells nothing of them.
+/// Shows only the number of secrets.
 impl fmt::Debug for SharedSecrets {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} secrets", self.0.len())
@@ -105,12 +105,14 @@ impl fmt::Debug for SharedSecrets {
 }
 
 impl Controller {
-    /// The files of the cluster's secrets. An authority's key is root's alone; what a program needs of it is a file of its own.
+    /// Returns the files that hold the cluster's secrets. Only root can read a CA key; a component that needs one gets
+    /// its own copy.
     #[must_use]
     pub fn secret_files(&self) -> Vec<File> {
         let shared = &self.secrets;
         let file = |name: &str, text, private| File { path: format!("{FOLDER}/{name}").into(), text, private };
-        // So the folder of any controller is a vault, from which the cluster's own can be filled again.
+        // The files keep their names from the secret store, so the store can be repopulated from any controller's
+        // configuration directory.
         let own = names().map(|(name, is_private)| {
             let private = match is_private {
                 true if name == SERVICE_ACCOUNT[0] => Private::To(Program::ApiServer),
@@ -128,13 +130,14 @@ impl Controller {
         files
     }
 
-    /// What service accounts' tokens are verified by: whoever signs or verifies reads the keys once.
+    /// Returns the public key file that verifies service account tokens. Components read the signing and verifying keys
+    /// only at startup.
     pub(super) fn service_accounts(&self) -> File {
         let [_, public] = SERVICE_ACCOUNT;
         File { path: format!("{FOLDER}/{public}").into(), text: self.secrets.get(public), private: Private::No }
     }
 
-    /// The certificates of authorities, for programs that read them when they start and never again.
+    /// Returns the certificate files of these CAs, for components that read them only at startup.
     pub(super) fn trusted(&self, authorities: &[Trust]) -> Vec<File> {
         let file = |trust: &Trust| {
             let name = format!("{}.crt", trust.stem());

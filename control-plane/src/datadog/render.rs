@@ -10,7 +10,7 @@ use zeroize::Zeroizing;
 
 pub(super) const AUDIT_LOG: &str = "/var/log/kubernetes/apiserver.audit.log";
 pub(super) const CHECKS: &str = "etc/datadog-agent/conf.d";
-/// The name of our file in each check's directory.
+/// The name of the generated file in each check's directory.
 pub(super) const CHECK_FILE: &str = "control-plane.yaml";
 /// All other generated files.
 pub(super) const FILES: [&str; 7] = [MAIN, CA, CERTIFICATE, KEY, TOKEN, KUBECONFIG, DROP_IN];
@@ -179,7 +179,8 @@ fn drop_in(spec: &Spec) -> String {
     format!("{HEADER}[Service]\nIPAddressDeny=169.254.169.254 fd00:ec2::254\n{groups}Environment=KUBERNETES=yes\n")
 }
 
-/// Belongs to root. The agent's user owns `conf.d`, and could link a check's directory to the kubelet's static Pods.
+/// Returns a check's configuration file. It belongs to root, because the agent's user owns `conf.d` and could link a
+/// check's directory to the kubelet's static Pods.
 fn check_file(name: &str, check: &Value) -> File {
     File::public(format!("{CHECKS}/{name}.d/{CHECK_FILE}"), format!("{HEADER}{check:#}\n"))
 }

@@ -8,7 +8,7 @@ use e2d_terminal::exit::Failure;
 use serde::Serialize;
 use std::fmt;
 
-/// Field names are a stable interface.
+/// The result of one check. Its JSON field names are a stable interface.
 #[derive(Debug, Serialize)]
 pub(crate) struct Check {
     name: &'static str,

@@ -99,10 +99,10 @@ fn stop(Observed { groups, record, has_bucket, .. }: &Observed, mode: Mode) -> V
     actions
 }
 
-/// Deletes data before the keys that open it.
+/// Returns the actions of `--delete-backups`. Deletes the backups before the keys that decrypt them.
 fn purge(observed: &Observed) -> Vec<Action> {
     let mut actions = Vec::from_iter(observed.has_bucket.then_some(Action::DeleteBackups));
-    // Without our key, secrets at the same path belong to another tool, such as the Pulumi module.
+    // If the key stack has no KMS key, secrets at the same path belong to another tool, such as the Pulumi module.
     if observed.output(Layer::Key, "KeyArn").is_some() {
         actions.extend([Action::DeleteSecrets, Action::DeleteKey]);
     }

@@ -12,8 +12,8 @@ use jiff::Timestamp;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// What every vault keeps: the first value of a name stays, whoever else writes at the same time, until it is replaced; and a set of secrets that several machines make
-/// at once is one set.
+/// Checks the secret store contract: exactly one of several concurrent creates wins, and its value stays until it is
+/// replaced. Machines that generate the cluster's secrets concurrently end up with one set.
 async fn keeps_its_promises(vault: Arc<dyn Vault>) -> Result<()> {
     ensure!(vault.read("a/b").await?.is_none());
     let racers = (0..8_u8).map(|racer| {
@@ -34,7 +34,7 @@ async fn keeps_its_promises(vault: Arc<dyn Vault>) -> Result<()> {
     ensure!(one?.len() + other?.len() == names().count());
     ensure!(complete(&*vault, owner, now).await?.is_empty());
 
-    // A longer value in the place of another, as when one authority follows another.
+    // Replace a value with a much longer one, as a CA rotation does with the bundle.
     let both = "certificate\n".repeat(500);
     vault.replace("pki/ca.crt", both.as_bytes(), false).await?;
     ensure!(vault.read("pki/ca.crt").await?.is_some_and(|value| *value == both.as_bytes()));

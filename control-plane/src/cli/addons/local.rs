@@ -15,7 +15,7 @@ pub(super) struct Local {
 impl Local {
     /// Finds the local control plane whose kubeconfig is selected.
     ///
-    /// With `may_default`, the one in the default directory counts as selected unless a kubeconfig or context is.
+    /// If `may_default` is set and no kubeconfig or context is selected, uses the one in the default state directory.
     pub(super) fn find(connection: &Connection, may_default: bool) -> Option<Self> {
         let variable = || std::env::var("KUBECONFIG").ok().filter(|paths| !paths.is_empty()).map(Utf8PathBuf::from);
         let kubeconfig = match connection.kubeconfig.clone().or_else(variable) {

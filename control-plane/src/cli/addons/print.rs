@@ -75,7 +75,8 @@ pub(super) fn status(states: &[Readiness], format: Format) -> Result<(), Failure
     output::print(&table.text())
 }
 
-/// A closed standard error must not abort an apply.
+/// Prints a progress line to standard error. Ignores write errors, because a closed standard error must not abort an
+/// apply.
 pub(super) fn progress(line: impl Display) {
     let _ = writeln!(io::stderr().lock(), "{line}");
 }
