@@ -23,77 +23,72 @@ use members::Proposal;
 use rand::{Rng, RngExt};
 use std::time::Duration;
 
-/// A request that could not be sent for this long after it was planned is not sent any more.
+/// A Raft proposal that could not be sent within this time after planning is dropped.
 const TOO_LATE: Duration = Duration::from_secs(2);
 
-/// An act under way.
+/// An action that a process is executing.
 #[derive(Clone, Debug)]
 pub struct Act {
-    /// On which machine.
     pub host: usize,
-    /// Of which process.
+    /// The boot ID of the e2d process that executes it.
     pub boot: BootId,
-    /// On which of its tracks.
+    /// The planner track that it occupies.
     pub track: Track,
-    /// What.
     pub action: Action,
-    /// When it was planned.
+    /// When the planner chose it.
     pub begun: Moment,
 }
 
-/// How an act ended.
+/// The result of an action.
 #[derive(Clone, Debug)]
 pub enum Outcome {
-    /// Done.
     Ok,
-    /// A learner was added, with this id.
+    /// A learner was added with this ID.
     Added(MemberId),
-    /// An archive was taken.
+    /// A snapshot was stored or read back.
     Archived(ArchiveId),
     /// A final snapshot was compared with the deltas: the first conflict, and the last revision in a delta.
     Compared(Option<Revision>, Revision),
-    /// Not done, or nobody knows; why.
+    /// The action failed, or its result is unknown.
     Failed(String),
 }
 
-/// How often a process tells how far a long restore has come.
+/// How often a process reports the progress of a long restore.
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
-/// Where an act stands.
+/// The execution stage of an action.
 #[derive(Clone, Debug)]
 pub enum Stage {
-    /// It takes so much longer, and its process says how far it has come.
+    /// A long restore reports progress, and has this much time left.
     GoOn(Duration),
-    /// It takes effect on the own disk, or on the own etcd.
+    /// The action takes effect on the host's disk or etcd.
     Effect,
     /// A change is proposed to etcd.
     Propose,
-    /// It is waited for.
+    /// The process waits for its proposal to commit.
     Await(Proposal),
     /// A conditional write reaches the store.
     Write,
-    /// The process learns how it went.
+    /// The process learns the outcome.
     Done(Outcome),
 }
 
-/// The next step of an act.
+/// The next stage of a running action, as a queued event.
 #[derive(Clone, Debug)]
 pub struct Step {
-    /// The act.
     pub act: Act,
-    /// The step.
     pub stage: Stage,
 }
 
 impl Step {
-    /// Whether it happens even if nobody is there any more.
+    /// Returns whether this step is a store request in flight, which completes even if its sender has died.
     #[must_use]
     pub fn is_on_its_way(&self) -> bool {
         matches!(self.stage, Stage::Write)
     }
 }
 
-/// An act begins.
+/// Starts executing an action on host `h`.
 pub fn begin(sim: &mut Sim, h: usize, track: Track, action: Action) {
     sim.note(|| format!("host{h} {action}"));
     sim.ledger.acts += 1;
@@ -150,7 +145,7 @@ fn then(sim: &mut Sim, delay: Duration, act: Act, stage: Stage) {
     sim.queue.after(delay, Event::Act(Box::new(Step { act, stage })));
 }
 
-/// The next step of an act happens.
+/// Executes one stage of an action and schedules the next.
 pub fn go_on(sim: &mut Sim, step: Step) {
     let Step { act, stage } = step;
     match stage {
@@ -190,7 +185,7 @@ pub fn go_on(sim: &mut Sim, step: Step) {
 }
 
 fn propose(sim: &mut Sim, act: Act) {
-    // A frozen machine must not carry out what was right before it froze.
+    // A host that was frozen must not execute a decision that it made before the freeze.
     let is_late = sim.queue.now().since(act.begun) > TOO_LATE && sim.setup.mutant != Some(Mutant::LateEviction);
     let proposed = if is_late {
         Err("the action expired before it was sent".to_owned())
@@ -203,7 +198,7 @@ fn propose(sim: &mut Sim, act: Act) {
     }
 }
 
-/// What is durable from now on, or runs from now on.
+/// Applies an action's effect on the host's disk, its etcd or the store.
 fn effect(sim: &mut Sim, act: &Act) -> Outcome {
     let h = act.host;
     match &act.action {
@@ -250,14 +245,14 @@ fn effect(sim: &mut Sim, act: &Act) -> Outcome {
     Outcome::Ok
 }
 
-/// A conditional write reaches the store.
+/// Applies a conditional write of the lineage object when it reaches the store.
 fn land(sim: &mut Sim, act: &Act) -> Outcome {
     let h = act.host;
     let Action::WriteLineage { replaces, lineage } = &act.action else { return Outcome::Ok };
     let (now, mutant) = (sim.queue.now(), sim.setup.mutant);
     let lineage = mutant.map_or_else(|| (**lineage).clone(), |mutant| mutant.claim(sim, h, lineage));
     if !sim.hosts[h].access.answers() {
-        // The request may still be on its way.
+        // A request that timed out may still reach the store later.
         if sim.hosts[h].lossy && sim.rng.random_bool(0.5) {
             let late = sim.millis(500, 20_000);
             then(sim, late, Act { boot: BootId(0), ..act.clone() }, Stage::Write);
@@ -286,7 +281,7 @@ fn timed_out(sim: &Sim, why: &str) -> Outcome {
     if sim.setup.mutant == Some(Mutant::TimeoutIsSuccess) { Outcome::Ok } else { Outcome::Failed(why.into()) }
 }
 
-/// The process learns how its act went.
+/// Reports an action's outcome to its process.
 fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
     let Act { host: h, track, action, .. } = act;
     let kind = action.kind();
@@ -307,7 +302,7 @@ fn done(sim: &mut Sim, act: Act, outcome: Outcome) {
         (Action::Identify(identity), _) => {
             world.identified(identity);
             world.see_data(data);
-            // Another node, so another process to whom nobody has spoken yet.
+            // A new node ID also gets a new boot ID, so peers see a process that they have never contacted.
             (world.me.boot, process.boot) = (fresh, fresh);
             process.busy = Default::default();
             sim.join_gossip(h);

@@ -6,7 +6,7 @@ use crate::sim::{Event, Sim};
 use e2d_core::observe::Gate;
 use rand::RngExt;
 
-/// Writes once, through a random member.
+/// Sends one write through a random host, and schedules the next write.
 pub fn write(sim: &mut Sim) {
     let pause = sim.millis(100, 600);
     sim.queue.after(pause, Event::Client);
@@ -15,7 +15,7 @@ pub fn write(sim: &mut Sim) {
     }
     let h = sim.rng.random_range(0..sim.setup.hosts);
     let open = sim.hosts[h].runs() && sim.hosts[h].etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
-    // Whoever still holds itself for the leader takes writes that it cannot commit.
+    // A leader that has lost quorum but not yet stepped down accepts writes that it cannot commit.
     let leads = sim.hosts[h].etcd.as_ref().is_some_and(|etcd| etcd.server.leads);
     let leader = if open { sim.leader_for(h).or(leads.then_some(h)) } else { None };
     if let Some(leader) = leader {
@@ -33,7 +33,7 @@ pub(crate) fn propose(sim: &mut Sim, leader: usize) {
     sim.ledger.pending.push(pending);
 }
 
-/// Acknowledges what has reached a majority, and forgets what can no longer be answered.
+/// Acknowledges committed writes, and drops pending writes whose leader or log entry is gone.
 pub fn acknowledge(sim: &mut Sim) {
     let pending = std::mem::take(&mut sim.ledger.pending);
     for write in pending {

@@ -20,13 +20,14 @@ const REPLACEMENTS: [usize; 3] = [3, 4, 5];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Case {
-    /// So many members are terminated during an API outage, and stay listed.
+    /// This many members are terminated during an API outage, and stay listed.
     Terminated(usize),
-    /// All are terminated and forgotten; the replacements were launched an hour after them.
+    /// All members are terminated and no longer listed. The replacements were launched an hour after them.
     Forgotten,
-    /// The same, but launched together, so that only a lasting absence is proof.
+    /// All members are terminated and no longer listed. The replacements were launched at the same time as they were,
+    /// so only a lasting absence proves termination.
     ForgottenEarly,
-    /// All are stopped, and started again.
+    /// All members are stopped, and later started again.
     Stopped,
     /// The members serve, but the replacements cannot reach them and EC2 does not list them yet.
     NotListedYet,
@@ -105,7 +106,8 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
     world.see_instances(if is_down { Err("unavailable".to_owned()) } else { Ok(Listing { asked, states }) });
 }
 
-/// Answers a query in a world with random faults. A rehearsal runs in the members' account, or in another.
+/// Answers the query of host `h` in a run with random faults. The seed selects whether rehearsal hosts are in the
+/// members' AWS account.
 fn poll_among_other_faults(sim: &mut Sim, h: usize) {
     if !sim.setup.has_ec2() {
         return;

@@ -19,76 +19,75 @@ use operator::order;
 use rand::RngExt;
 use std::time::Duration;
 
-/// One thing that breaks, or is mended.
+/// A fault to inject, or its repair. A `usize` is a host index.
 #[derive(Clone, Copy, Debug)]
 pub enum Fault {
-    /// e2d alone dies.
+    /// e2d crashes, and etcd keeps running.
     KillE2d(usize),
-    /// e2d is started again.
+    /// e2d is restarted.
     StartE2d(usize),
-    /// The operator stops e2d in order, and with it etcd.
+    /// An operator stops e2d gracefully, which also stops etcd.
     StopE2d(usize),
-    /// etcd alone dies.
+    /// etcd crashes, and e2d keeps running.
     KillEtcd(usize),
-    /// The machine loses power.
     PowerOff(usize),
-    /// The machine comes back with its disk.
+    /// The machine boots with its disk intact.
     PowerOn(usize),
-    /// The machine comes back with an empty disk.
+    /// The machine reboots with an empty disk.
     Wipe(usize),
-    /// The machine and its address are gone for good.
+    /// The machine is lost permanently, and nothing takes over its address.
     Gone(usize),
-    /// All processes of the machine stop without knowing it.
+    /// All processes on the machine are suspended, as by SIGSTOP.
     Freeze(usize),
-    /// They go on.
+    /// The suspended processes resume.
     Thaw(usize),
-    /// The machine whose etcd leads freezes, for so long.
+    /// The etcd leader's machine freezes for this long.
     FreezeLeader(Duration),
-    /// A link is cut, one way.
+    /// Packets from the first host to the second are dropped.
     Cut(usize, usize),
-    /// The machine whose etcd leads hears nobody, and is heard.
+    /// The etcd leader's machine can send packets but not receive them.
     DeafLeader,
-    /// The machine whose etcd leads is heard by nobody, and hears.
+    /// The etcd leader's machine can receive packets but not send them.
     MuteLeader,
-    /// Nothing passes the machine's gossip port.
+    /// The machine's gossip port is blocked.
     BlockGossip(usize),
-    /// Nothing passes the port for the other etcds.
+    /// The machine's etcd peer port is blocked.
     BlockRaft(usize),
-    /// All links are whole again.
+    /// All partitions and port blocks are removed.
     Heal,
-    /// A share of all datagrams is lost, in percent.
+    /// This percentage of datagrams is dropped.
     Loss(u32),
-    /// The store treats a machine so.
+    /// Sets how the backup store responds to the machine.
     Store(usize, Access),
-    /// Replies of the store are lost, or come again.
+    /// Turns the loss of the store's replies to lineage writes on or off.
     Lossy(usize, bool),
-    /// Looks at the store may be two seconds old, or not any more.
+    /// Turns stale store polls, up to two seconds old, on or off.
     Stale(usize, bool),
-    /// Somebody deletes the lineage object, and leaves the archives.
+    /// The lineage object is deleted, and the snapshots remain.
     DeleteLineage,
-    /// All archives are damaged.
+    /// All snapshots are corrupted.
     DamageArchives,
-    /// A copy of the disk is made.
+    /// An image of the disk is saved, for a later rollback.
     Copy(usize),
-    /// The machine comes back with that copy.
+    /// The machine reboots with its disk rolled back to the saved image.
     SetBack(usize),
-    /// Another machine, the second, comes up with a copy of the disk as it is now.
+    /// The second host reboots with a copy of the first host's current disk.
     Clone(usize, usize),
-    /// etcd's data is damaged.
+    /// etcd's data is corrupted, and etcd exits.
     Damage(usize),
     /// The member's keyspace silently diverges.
     Diverge(usize),
     /// The member reports one wrong hash although its data is intact.
     HashGlitch(usize),
-    /// e2d will die in the middle of its next restore.
+    /// Arms a crash of e2d in the middle of its next restore.
     TearRestore(usize),
-    /// It does.
+    /// e2d crashes in the middle of a restore, and restarts two seconds later.
     TornRestore(usize),
-    /// An operator holds all automatic acts, or not any more.
+    /// An operator sets or releases a hold on the host.
     Hold(usize, bool),
-    /// An operator orders something of the whole cluster at this machine, and again if it is refused, so many times.
+    /// An operator submits a cluster-wide request on this host, with this many retries if it is refused.
     Order(usize, Will, u32),
-    /// An operator has the cluster go back to an archive that this machine sees.
+    /// An operator requests a restore of a random snapshot that this host lists.
     GoBack(usize),
     /// An operator requests a resize or drain, with this many retries.
     Resize(crate::resize::Request, u32),
@@ -106,7 +105,6 @@ pub enum Fault {
     StrandLeader(Duration),
 }
 
-/// Lets a fault strike.
 pub fn strike(sim: &mut Sim, fault: Fault) {
     sim.note(|| format!("-- {fault:?}"));
     let now = sim.queue.now();
@@ -236,7 +234,7 @@ pub(crate) fn wipe(sim: &mut Sim, h: usize) {
     replace(sim, h, volume);
 }
 
-/// The machine comes up with another disk.
+/// Reboots a host with another disk.
 fn replace(sim: &mut Sim, h: usize, volume: Volume) {
     sim.power_off(h);
     sim.hosts[h].volume = volume;

@@ -6,46 +6,40 @@ use e2d_core::word::Word;
 use e2d_gossip::{Engine, Event, Input, Keyring, Peer, PeerStatus, Send, Settings, SettingsError, State, Timing};
 use std::collections::BTreeMap;
 
-/// The topic of a node's word.
+/// The gossip topic of the node state.
 pub const WORD: u8 = 1;
-/// The topic of its lineage copy.
+/// The gossip topic of a node's copy of the lineage object.
 pub const COPY: u8 = 2;
-/// The topic of its keyspace hash.
+/// The gossip topic of a node's keyspace hash.
 pub const HASH: u8 = 3;
 
-/// What has to be done after an input.
+/// The gossip engine's response to one input.
 pub struct Output {
-    /// Packets to send.
     pub sends: Vec<Send>,
-    /// What happened.
     pub events: Vec<Event>,
-    /// When to tick, by the process's clock, if that is news.
+    /// When to tick next, on the process's clock. `None` if no earlier tick than the scheduled one is needed.
     pub wake: Option<Moment>,
 }
 
-/// The gossip of a process.
+/// The gossip engine of one process, with what it has published and delivered.
 pub struct Gossip {
     engine: Engine,
     wake: Option<Moment>,
     heard: BTreeMap<(NodeId, u8), (BootId, u64)>,
-    /// The word that is told.
+    /// The node state that was last published.
     pub word: Option<Word>,
-    /// Which lineage copy is told.
+    /// Identifies the lineage copy that was last published.
     pub copy: Option<(LineageId, u64, Nonce)>,
 }
 
 impl Gossip {
-    /// The gossip of a process that has just learned who it is.
-    ///
-    /// # Errors
-    /// The engine's own; see there.
+    /// Creates the engine for a process whose node ID is known.
     pub fn new(me: Peer, keys: Keyring, now: Moment, seed: u64) -> Result<Self, SettingsError> {
         let settings = Settings { node: me.node, boot: me.boot, addr: me.addr, keys, timing: Timing::default() };
         let engine = Engine::new(settings, now, seed)?;
         Ok(Self { engine, wake: None, heard: BTreeMap::new(), word: None, copy: None })
     }
 
-    /// Takes one input.
     pub fn handle(&mut self, now: Moment, input: Input) -> Output {
         let out = self.engine.handle(now, input);
         let wake = out.wake_at.filter(|at| self.wake.is_none_or(|due| *at < due));
@@ -53,7 +47,7 @@ impl Gossip {
         Output { sends: out.sends, events: out.events, wake }
     }
 
-    /// Whether a tick that was asked for is still due; it is not due again.
+    /// Returns whether the scheduled tick is due, and clears it if so.
     pub fn is_due(&mut self, now: Moment) -> bool {
         let due = self.wake.is_some_and(|wake| wake <= now);
         if due {
@@ -62,7 +56,8 @@ impl Gossip {
         due
     }
 
-    /// The other nodes, by node: of two machines with one node id the one heard last.
+    /// Returns the other nodes. Of two machines with the same node ID, it prefers one that is not down, and then the
+    /// one heard last.
     #[must_use]
     pub fn peers(&self) -> BTreeMap<NodeId, PeerStatus> {
         let me = self.engine.me().node;
@@ -77,7 +72,7 @@ impl Gossip {
         peers
     }
 
-    /// What a process said on a topic, if it was not asked for before.
+    /// Returns a peer's item on a topic, unless that version was already delivered.
     pub fn news(&mut self, peer: Peer, topic: u8) -> Option<bytes::Bytes> {
         let item = self.engine.item(peer.node, topic).filter(|item| item.boot == peer.boot)?;
         let version = (item.boot, item.counter);
@@ -85,12 +80,12 @@ impl Gossip {
         (known != Some(version)).then_some(item.body)
     }
 
-    /// A node that is no peer any more is to be heard anew if it returns.
+    /// Forgets which of a node's items were delivered, so that they are delivered again if it returns.
     pub fn forget(&mut self, node: NodeId) {
         self.heard.retain(|(origin, _), _| *origin != node);
     }
 
-    /// How often a peer was held for dead that was not.
+    /// Returns how often a live peer was wrongly suspected.
     #[must_use]
     pub fn false_suspicions(&self) -> u64 {
         self.engine.counters().false_suspicions

@@ -17,29 +17,28 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// What a disk keeps.
+/// The persistent contents of a host's disk.
 #[derive(Clone, Debug, Default)]
 pub struct Volume {
-    /// The file `identity`.
+    /// e2d's `identity` file.
     pub identity: Option<Identity>,
-    /// The file `state`.
+    /// e2d's `state` file.
     pub state: State,
-    /// The file `seen`.
+    /// e2d's `seen` file.
     pub recall: Recall,
     /// etcd's data.
     pub data: Option<Box<raft::Disk>>,
-    /// Whether etcd's data is damaged.
+    /// Whether etcd's data is corrupt.
     pub damaged: bool,
-    /// Whether it is an older copy that has not caught up: a truth that no node sees.
+    /// Whether the disk is a rollback or clone that has not caught up. This is ground truth, which nodes cannot see.
     pub set_back: bool,
     /// Whether its cluster had quorum when its etcd was fenced.
     pub fenced_with_quorum: bool,
-    /// Data that was set aside.
     pub quarantine: Vec<raft::Disk>,
 }
 
 impl Volume {
-    /// What an inspection of the data directory shows.
+    /// Returns the result of inspecting the data directory.
     #[must_use]
     pub fn inspect(&self) -> DataDir {
         match &self.data {
@@ -63,126 +62,119 @@ impl Volume {
         world.see_data(self.inspect());
     }
 
-    /// The node that the disk belongs to.
     #[must_use]
     pub fn node(&self) -> Option<NodeId> {
         self.identity.as_ref().map(|identity| identity.node)
     }
 }
 
-/// A running etcd, and who may reach it.
+/// A running etcd server.
 #[derive(Clone, Debug)]
 pub struct Etcd {
-    /// The server.
     pub server: raft::Server,
-    /// Who may reach its client port.
+    /// Whether its client port is open to clients.
     pub gate: Gate,
-    /// Since when.
+    /// When it started.
     pub since: Moment,
 }
 
 /// A running e2d.
 pub struct Process {
-    /// Which run.
     pub boot: BootId,
-    /// How far its own clock is ahead of the world's: moments of two processes cannot be compared.
+    /// The offset of this process's clock from simulated time. It makes times from different processes incomparable.
     pub ahead: Duration,
-    /// What it knows.
+    /// The planner's input.
     pub world: World,
-    /// Its gossip, once the disk has an identity.
+    /// `None` until the disk has a node ID.
     pub gossip: Option<Gossip>,
-    /// Whether an act of each track is under way.
+    /// Whether an action is running on each track.
     pub busy: [bool; TRACKS.len()],
-    /// Whether a plan is due already.
+    /// Whether a planner run is already queued.
     pub planned: bool,
-    /// What the plan wants recorded.
+    /// The deltas that the last plan asked this process to write.
     pub recording: Option<Recording>,
-    /// Whether it is seen to that.
+    /// Whether the delta writer is running.
     pub records: bool,
-    /// What it has recorded, and of which cluster.
+    /// The cluster and keyspace that its last delta reached.
     pub recorded: Option<(ClusterId, raft::Keys)>,
-    /// Counts the looks at the store, so that an older one that is due does nothing.
+    /// Numbers the store polls, so that a superseded one does nothing.
     pub looks: u64,
     /// The last store poll that succeeded.
     pub completed_poll: u64,
     /// The store poll that a planned action waits for.
     pub awaited_poll: Option<u64>,
-    /// The round of questions that is being put.
+    /// The current round of the startup check.
     pub round: Option<Round>,
-    /// What a bug remembers.
+    /// The state that a mutant keeps between plans.
     pub memo: Memo,
     /// Its divergence detection.
     pub hashing: Hashing,
-    /// What it does with the liveness record.
+    /// How it must poll and update the liveness record.
     pub duty: Option<Duty>,
     /// Numbers the polls of that record, so that a superseded one does nothing.
     pub liveness_polls: u64,
 }
 
-/// One round of questions: who has answered is asked again in the next one.
+/// One round of startup check requests. A peer that has replied is not asked again until the next round.
 #[derive(Clone, Debug)]
 pub struct Round {
-    /// The count of starts that is asked about.
+    /// The node's start counter, which identifies the startup check.
     pub start: u64,
-    /// When it began.
     pub began: Moment,
-    /// Who has answered.
+    /// The peers that have replied in this round.
     pub answered: BTreeSet<NodeId>,
 }
 
 impl Process {
-    /// A moment of the world on this process's own clock.
+    /// Converts simulated time to this process's clock.
     #[must_use]
     pub fn local(&self, moment: Moment) -> Moment {
         moment + self.ahead
     }
 
-    /// Sets the world's clock.
+    /// Sets the time in the process's `World` from simulated time.
     pub fn tell_time(&mut self, now: Moment) {
         self.world.now = self.local(now);
     }
 }
 
-/// One machine.
 #[expect(clippy::struct_excessive_bools, reason = "each is a fault of its own that a machine has or has not")]
 pub struct Host {
-    /// Where gossip reaches it.
+    /// The gossip address.
     pub addr: SocketAddr,
-    /// Where other members reach its etcd.
+    /// etcd's peer URL.
     pub peer_url: String,
-    /// Whether it has power.
+    /// Whether the machine is powered on.
     pub up: bool,
-    /// Whether it will never have power again.
+    /// Whether the machine is permanently lost.
     pub gone: bool,
-    /// Whether its processes are stopped without knowing it.
+    /// Whether its processes are suspended.
     pub frozen: bool,
-    /// When it last went up, down, or froze, or thawed.
+    /// When the machine last booted, lost power, froze or thawed.
     pub changed: Moment,
-    /// What is due for its processes while they are frozen.
+    /// Events that are deferred until the machine thaws.
     pub waiting: Vec<Event>,
-    /// Which store its folder is.
+    /// The index of its backup store in `Sim::stores`.
     pub store: usize,
-    /// How the store treats it.
+    /// How the store responds to this host.
     pub access: Access,
-    /// Whether replies of the store are lost on the way to it.
+    /// Whether the store's replies to its lineage writes are lost.
     pub lossy: bool,
-    /// Whether looks at the store may show it as it was a moment ago.
+    /// Whether its store polls may return data that is up to two seconds old.
     pub stale: bool,
-    /// Whether e2d is to die in the middle of its next restore.
+    /// Whether e2d will crash in the middle of its next restore.
     pub tears: bool,
-    /// Whether an operator holds its automatic acts.
+    /// Whether a hold is active.
     pub held: bool,
-    /// Its disk.
     pub volume: Volume,
-    /// Its etcd.
     pub etcd: Option<Etcd>,
-    /// When its etcd last started or ended.
+    /// When its etcd last started or exited.
     pub etcd_changed: Moment,
-    /// Why its etcd ended.
+    /// Why its etcd exited, until e2d observes that.
     pub exit: Option<ExitCause>,
-    /// Its e2d.
+    /// The running e2d.
     pub process: Option<Process>,
-    /// What it said when it ended for good.
+    /// The reason for which e2d refused to run. If set, e2d is not restarted.
     pub refused: Option<String>,
     /// How often the machine at this address was replaced.
     pub generation: u32,
@@ -199,7 +191,7 @@ pub struct Host {
 }
 
 impl Host {
-    /// The n-th machine, without power.
+    /// Creates host number `n`, powered off.
     #[must_use]
     pub fn new(n: usize) -> Self {
         Self {
@@ -231,26 +223,26 @@ impl Host {
         }
     }
 
-    /// Whether its processes run.
+    /// Returns whether the machine is powered on and not frozen.
     #[must_use]
     pub fn runs(&self) -> bool {
         self.up && !self.frozen
     }
 
-    /// Whether its process restores.
+    /// Returns whether its e2d is restoring a snapshot.
     #[must_use]
     pub fn restores(&self) -> bool {
         self.process.as_ref().is_some_and(|process| process.world.restored_bytes.is_some())
     }
 
-    /// The raft id that its etcd speaks under, while it runs.
+    /// Returns the member ID of its etcd, if that is running and not frozen.
     #[must_use]
     pub fn speaks(&self) -> Option<MemberId> {
         self.etcd.as_ref().filter(|_| self.runs())?;
         self.volume.data.as_ref().map(|disk| disk.member)
     }
 
-    /// Where it stands, in a few lines.
+    /// Formats the state of the host's disk, etcd and e2d for the trace.
     #[must_use]
     pub fn describe(&self, h: usize) -> String {
         let disk = self.volume.data.as_ref().map(|disk| {

@@ -26,7 +26,7 @@ pub mod verified;
 
 use crate::sim::Sim;
 
-/// Checks all that can be checked at any time.
+/// Checks the state invariants, at most once per heartbeat.
 pub fn check(sim: &mut Sim) {
     if sim.ledger.checked == sim.tick {
         return;

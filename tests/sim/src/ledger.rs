@@ -9,75 +9,70 @@ use e2d_core::memory::Phase;
 use e2d_core::time::Moment;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A write on its way to a majority.
+/// A client write that a leader has appended but not yet committed.
 #[derive(Clone, Copy, Debug)]
 pub struct Pending {
-    /// The write.
     pub write: Write,
     /// The leader's host.
     pub leader: usize,
-    /// The cluster.
     pub cluster: ClusterId,
-    /// The entry's term.
     pub term: u64,
-    /// The entry's place in the log, from 1.
+    /// The entry's log index, starting at 1.
     pub index: usize,
 }
 
-/// When a member last exchanged heartbeats with a leader that had a quorum, and when it last did not
-/// although there was one.
+/// A member's heartbeat history with a leader that had quorum.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Presence {
-    /// It did.
+    /// When it last answered a heartbeat.
     pub heard: Moment,
-    /// It did not.
+    /// When it last missed one.
     pub missed: Moment,
 }
 
-/// The ledger.
+/// The ground truth and counters of one run.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
-    /// Counts the client's writes.
+    /// The number of client writes, which is also the ID of the latest.
     pub writes: Write,
-    /// Writes not answered yet.
+    /// Writes that are not acknowledged yet.
     pub pending: Vec<Pending>,
-    /// Acknowledged writes that must be there, each with its revision, by cluster.
+    /// The acknowledged writes that each cluster must have, with their revisions.
     pub acked: BTreeMap<ClusterId, BTreeMap<Write, Revision>>,
-    /// How many were acknowledged in all.
+    /// The total number of acknowledged writes.
     pub acks: u64,
-    /// The clusters that lost acknowledged writes to a fault which nobody could know of.
+    /// The clusters that lost acknowledged writes to a fault that no node could detect.
     pub forgiven: BTreeSet<ClusterId>,
     /// The highest revision that a client can have seen.
     pub revision: Revision,
-    /// Counts the makings of data directories.
+    /// The number of etcd data directories created, which is also the serial number of the latest.
     pub serials: u64,
-    /// Which making first ran under a raft id, and how long its log was when it last ran.
+    /// For each member ID, the serial number of the data directory that runs under it, and its last known log index.
     pub speakers: BTreeMap<MemberId, (u64, usize)>,
-    /// When each member was last present.
     pub presence: BTreeMap<MemberId, Presence>,
     /// The clusters of the epochs that went live.
     pub live: BTreeMap<Epoch, ClusterId>,
-    /// What each claimed cluster restores.
+    /// The restore source of each claimed cluster, or `None` if it was not restored.
     pub sources: BTreeMap<ClusterId, Option<Source>>,
-    /// The claims that were ever written.
+    /// The nonces of all claims that were ever written.
     pub claims: BTreeSet<Nonce>,
-    /// The cluster that was there before e2d.
+    /// The plain etcd cluster that existed before e2d was installed.
     pub plain: Option<ClusterId>,
     /// The clusters that served clients, in order.
     pub served: Vec<ClusterId>,
-    /// Where a member listened that a bug is about to remove.
+    /// The peer URL of each removal target, for `Mutant::LateEviction`.
     pub urls: BTreeMap<MemberId, String>,
-    /// The archives that a person has had a cluster go back to.
+    /// The snapshots that an operator has asked to restore.
     pub named: BTreeSet<ArchiveId>,
     /// The members whose data has diverged.
     pub diverged: BTreeSet<MemberId>,
-    /// How many machines are to leave for good.
+    /// How many spare hosts are used up, mostly by scheduled permanent losses. It limits further losses.
     pub leaving: usize,
     /// Whether a rehearsal has changed the lineage object, because no member could answer its challenge.
     pub taken_over: bool,
     /// The heartbeat at which the invariants were last checked.
     pub checked: u64,
-    /// How many acts were begun.
+    /// The number of actions started.
     pub acts: u64,
     /// How many restores went live.
     pub restores: u64,
@@ -89,7 +84,7 @@ pub struct Ledger {
     pub layouts: crate::invariants::resized::Layouts,
 }
 
-/// The lineage object was written.
+/// Checks the invariants on a write of the lineage object, and updates the ledger.
 pub fn written(sim: &mut Sim, lineage: &Lineage) {
     crate::invariants::never_empty::written(sim, lineage);
     crate::invariants::resized::written(sim, lineage);
@@ -109,7 +104,7 @@ pub fn written(sim: &mut Sim, lineage: &Lineage) {
     }
 }
 
-/// Notes who is present. Once a heartbeat.
+/// Records which members answered a leader's heartbeat. Runs once per heartbeat.
 pub fn note_presence(sim: &mut Sim) {
     let now = sim.queue.now();
     for host in &sim.hosts {
@@ -126,8 +121,8 @@ pub fn note_presence(sim: &mut Sim) {
     }
 }
 
-/// The longest log of a cluster, wherever it lies; of equal ones, one that can be read, and of those the one that was
-/// carried out the furthest: what the survivors do not know to be committed does not help them.
+/// Returns the disk with a cluster's most up-to-date log, on any host. Ties go to a readable disk, and then to the
+/// highest applied index, because survivors cannot use entries that they do not know to be committed.
 #[must_use]
 pub fn newest(sim: &Sim, cluster: ClusterId) -> Option<&Disk> {
     let disks = sim.hosts.iter().filter_map(|host| Some((host.volume.data.as_deref()?, !host.volume.damaged)));
@@ -135,7 +130,8 @@ pub fn newest(sim: &Sim, cluster: ClusterId) -> Option<&Disk> {
     ours.max_by_key(|(disk, readable)| (disk.last(), *readable, disk.applied.index)).map(|(disk, _)| disk)
 }
 
-/// The members of a cluster that have a whole disk on a machine that may return, `without` left aside.
+/// Returns the members of a cluster that have an intact disk on a machine that is not permanently lost, ignoring host
+/// `without`.
 #[must_use]
 pub fn whole(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> BTreeSet<MemberId> {
     let mut members = BTreeSet::new();
@@ -150,7 +146,8 @@ pub fn whole(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> BTreeSet<
     members
 }
 
-/// How many disks could still vote in a cluster, and how many voters it has, by the longest log.
+/// Returns how many of a cluster's voters have an intact disk, and how many voters it has according to the most
+/// up-to-date log.
 #[must_use]
 pub fn intact(sim: &Sim, cluster: ClusterId, without: Option<usize>) -> (usize, usize) {
     let Some(newest) = newest(sim, cluster) else { return (0, 0) };

@@ -52,7 +52,7 @@ impl Arguments {
         run_setup(self.story().map_or(setup, |story| story.stage(setup)), traced)
     }
 
-    /// What repeats one seed of this run.
+    /// Returns the command that reproduces one seed of this run.
     fn repeat(&self, seed: u64) -> String {
         let given = |name| self.value(name).map(|value| format!(" {name} {value}")).unwrap_or_default();
         format!("cargo xtask sim --seed {seed}{}{}", given("--story"), given("--mutant"))
@@ -116,7 +116,7 @@ fn run_long(out: &mut impl Write, hours: u64) -> io::Result<u64> {
     Ok(failed)
 }
 
-/// Runs seeds side by side, as many as there are cores, and hands on how each ended, in the order in which they end.
+/// Runs seeds in parallel, one thread per core, and passes each outcome to `take` in order of completion.
 fn on_all_cores(
     seeds: Range<u64>,
     run: impl Fn(u64) -> Outcome + Sync,

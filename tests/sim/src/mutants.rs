@@ -13,84 +13,86 @@ use std::time::Duration;
 
 pub use lies::Memo;
 
-/// A bug.
+/// An injected bug. The variant names are the values of `--mutant`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Mutant {
-    /// The lineage object is written whatever is there.
+    /// The lineage object is written without compare-and-swap.
     UnconditionalWrite,
-    /// Who is silent is dead, and a restore needs no other proof.
+    /// An unreachable member counts as lost, so a restore needs no other evidence.
     RestoreOnSilence,
-    /// The token is the same for all epochs (B4).
+    /// All epochs use the same `--initial-cluster-token`.
     ConstantToken,
     /// A restored etcd is open to clients before its epoch is live.
     NoGate,
-    /// Members may be replaced however old the record is.
+    /// Members are replaced no matter how outdated the stored member list is.
     NoRecordLimit,
-    /// Who has a member's address is that member, whatever its disk holds (B5).
+    /// A node at a member's address runs as that member, even with an empty disk.
     AddressIsIdentity,
-    /// A sealed disk goes on when it likes.
+    /// A sealed member restarts etcd when it cannot read the store.
     UnsealAnyTime,
-    /// A store that answers an error is taken for none.
+    /// A store error is treated as having no store.
     EmptyOnStoreError,
-    /// A conditional write whose answer did not come is taken for done.
+    /// A conditional write that timed out is treated as successful.
     TimeoutIsSuccess,
-    /// Each founder restores the newest archive that it sees (B1).
+    /// Each initial member restores the latest snapshot that it sees, instead of the claimed one.
     NewestArchiveEach,
-    /// A vow needs no rising round.
+    /// A bootstrap vote is accepted even if its round does not increase.
     VowsFall,
-    /// A vow needs nothing in common with earlier ones.
+    /// A bootstrap vote is accepted even if it shares no majority with earlier votes.
     VowsPart,
-    /// A failed restore starts an empty etcd (A1, B1).
+    /// A failed restore starts an empty etcd.
     FailedRestoreStartsEmpty,
-    /// A failed restore starts what was there before (B1).
+    /// A failed restore starts etcd on the node's previous data.
     FailedRestoreStartsOld,
-    /// Members that all restart go back to the last archive (A2).
+    /// When all members restart, they restore the last snapshot instead of using their disks.
     RestartRestores,
-    /// A member that cannot start gives its data up (A5).
+    /// A member that cannot start within 3 s discards its data.
     SelfDestruct,
-    /// Data is set aside before its identity is given up.
+    /// Data is quarantined before the node retires its ID.
     DataFirst,
-    /// An archive is named before it is written (A8).
+    /// A snapshot is listed as verified before it is completely written.
     PointerFirst,
-    /// An archive counts as it is (A9).
+    /// Snapshots are trusted without verification.
     NothingVerified,
-    /// Any member writes archives, into whatever epoch is the newest (A11).
+    /// Any member writes snapshots, and stores them under the latest epoch.
     UnfencedWriter,
-    /// The marker is written into each member's own store (B2).
+    /// The restore marker is written directly into each member's database, bypassing Raft.
     EditsBypassRaft,
-    /// The revision is not raised (B3).
+    /// A restore does not bump the revision.
     NoBump,
-    /// All who are visible found the cluster (B6).
+    /// Every visible empty node becomes an initial member.
     AllVisibleFound,
-    /// An older word overrides a newer one (B7).
+    /// An older gossiped node state overrides a newer one.
     StaleWords,
-    /// Every member removes, late, whoever has the name by then (B8).
+    /// Every member issues removals, after a long delay, and they hit whichever member has the target's peer URL by
+    /// then.
     LateEviction,
-    /// A newcomer votes at once (B9).
+    /// A joining member is added as a voter instead of a learner.
     JoinAsVoter,
-    /// A removed member ends for good (C1).
+    /// The e2d of a removed member exits permanently.
     RemovedStaysDown,
-    /// A node that lost its place says for ever that it runs (C2).
+    /// A node that is no longer a member keeps gossiping that it is one.
     StatusSticks,
-    /// A full outage needs every member back (C3).
+    /// After a full outage, etcd starts only once every member is back.
     EveryMemberNeeded,
-    /// Who died before a flap is forgotten (C4).
+    /// A member that is already down when another peer flaps is never declared dead.
     SuspectsForgotten,
-    /// Whom gossip does not reach is dead (C9).
+    /// A member that gossip cannot reach counts as dead, even if etcd reaches it.
     GossipIsHealth,
-    /// Whom etcd does not hear is dead (C9, the other way round).
+    /// A member that etcd cannot reach counts as dead, even if gossip reaches it.
     EtcdIsHealth,
-    /// A restore that was torn leaves data that is started.
+    /// An interrupted restore leaves partial data, on which etcd then starts.
     TornRestoreStarts,
-    /// Seats are filled without waiting for the last one.
+    /// A member is added without waiting for the previous membership change to finish.
     ManyChanges,
-    /// A sealed disk is a majority of its own.
+    /// A single sealed disk counts as a majority.
     LoneVote,
-    /// Of a sealed disk is kept what it knows to be committed, as etcd's `--force-new-cluster` does.
+    /// A sealed disk's final snapshot has only the entries that it knows to be committed, as with etcd's
+    /// `--force-new-cluster`.
     CommittedAlone,
-    /// What was made of a sealed disk counts as any archive does, though its epoch went on without the last of it.
+    /// A sealed disk's final snapshot is treated as a regular one, although its epoch resumed without its last entries.
     OutlivedCounts,
-    /// Backups are deleted by their age alone (A3).
+    /// Snapshots are pruned by age alone.
     AgeAlone,
     /// Any instance that EC2 does not list counts as terminated.
     AbsenceIsDeath,
@@ -121,7 +123,7 @@ pub enum Mutant {
 }
 
 impl Mutant {
-    /// All of them, each with the story in which it shows.
+    /// Every mutant, with the scenario that exposes it.
     pub const ALL: [(Self, Story); 51] = [
         (Self::UnconditionalWrite, Story::TwoHalves),
         (Self::RestoreOnSilence, Story::PartedSpares),
@@ -176,26 +178,26 @@ impl Mutant {
         (Self::TerminationSkipsTurns, Story::Terminations),
     ];
 
-    /// The bug of this name.
+    /// Looks up a mutant by its variant name.
     #[must_use]
     pub fn named(name: &str) -> Option<Self> {
         Self::ALL.into_iter().map(|(mutant, _)| mutant).find(|mutant| format!("{mutant:?}") == name)
     }
 
-    /// The world in which it shows.
+    /// Adjusts a setup to the scenario that exposes this mutant.
     #[must_use]
     pub fn stage(self, setup: Setup) -> Setup {
         let story = Self::ALL.into_iter().find(|(mutant, _)| *mutant == self).map_or(Story::Any, |(_, story)| story);
         story.stage(setup)
     }
 
-    /// How long an act is on its way.
+    /// Returns the delay before an action takes effect under this mutant.
     #[must_use]
     pub fn delay(self, action: &Action, delay: Duration) -> Duration {
         if self == Self::LateEviction && action.kind() == Kind::Remove { delay * 1000 } else { delay }
     }
 
-    /// How long it takes until an act that took effect is finished.
+    /// Returns the delay between an action's effect and its completion under this mutant.
     #[must_use]
     pub fn aftermath(self, action: &Action, delay: Duration) -> Duration {
         if self == Self::PointerFirst && action.kind() == Kind::Archive { delay * 500 } else { delay }

@@ -6,50 +6,55 @@
 use e2d_core::time::Moment;
 use std::collections::BTreeSet;
 
-/// The network.
 #[derive(Clone, Debug, Default)]
 pub struct Network {
     cut: BTreeSet<(usize, usize)>,
     no_gossip: BTreeSet<usize>,
     no_raft: BTreeSet<usize>,
-    /// The share of datagrams that is lost, in percent.
+    /// The percentage of datagrams that are dropped.
     pub loss: u32,
-    /// When a link was last cut or mended.
+    /// When a partition or the packet loss last changed.
     pub changed: Moment,
 }
 
 impl Network {
-    /// Whether gossip that `from` sends comes to `to`.
+    /// Returns whether gossip packets from `from` reach `to`.
     #[must_use]
     pub fn carries_gossip(&self, from: usize, to: usize) -> bool {
         !self.cut.contains(&(from, to)) && !self.no_gossip.contains(&from) && !self.no_gossip.contains(&to)
     }
 
-    /// Whether what the etcd of `from` sends comes to that of `to`.
+    /// Returns whether Raft packets from `from` reach `to`.
     #[must_use]
     pub fn carries_raft(&self, from: usize, to: usize) -> bool {
         !self.cut.contains(&(from, to)) && !self.no_raft.contains(&from) && !self.no_raft.contains(&to)
     }
 
-    /// Drops the gossip of a machine.
+    /// Returns whether every link works, without packet loss.
+    #[must_use]
+    pub fn is_whole(&self) -> bool {
+        self.cut.is_empty() && self.no_gossip.is_empty() && self.no_raft.is_empty() && self.loss == 0
+    }
+
+    /// Drops all gossip traffic to and from a host.
     pub fn block_gossip(&mut self, host: usize, now: Moment) {
         self.no_gossip.insert(host);
         self.changed = now;
     }
 
-    /// Drops the traffic of a machine's etcd with the others.
+    /// Drops all Raft traffic to and from a host.
     pub fn block_raft(&mut self, host: usize, now: Moment) {
         self.no_raft.insert(host);
         self.changed = now;
     }
 
-    /// Cuts a link, one way.
+    /// Drops all packets from `from` to `to`, in that direction only.
     pub fn cut(&mut self, from: usize, to: usize, now: Moment) {
         self.cut.insert((from, to));
         self.changed = now;
     }
 
-    /// Mends all links.
+    /// Removes all partitions and port blocks. Packet loss is unchanged.
     pub fn heal(&mut self, now: Moment) {
         self.cut.clear();
         self.no_gossip.clear();

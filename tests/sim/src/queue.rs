@@ -4,7 +4,7 @@ use e2d_core::time::Moment;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// Events in the order in which they happen.
+/// Pending events, and the current virtual time.
 #[derive(Debug)]
 pub struct Queue<E> {
     now: Moment,
@@ -14,31 +14,32 @@ pub struct Queue<E> {
 
 impl<E> Default for Queue<E> {
     fn default() -> Self {
-        // A later origin than zero, so that "a minute ago" exists from the start.
+        // Start one hour after zero, so that subtracting a duration from the current time works from the start.
         Self { now: Moment(3_600_000_000), count: 0, events: BTreeMap::new() }
     }
 }
 
 impl<E> Queue<E> {
-    /// The moment of the event that happens now.
+    /// Returns the current virtual time.
     #[must_use]
     pub fn now(&self) -> Moment {
         self.now
     }
 
-    /// Lets `event` happen after `delay`.
+    /// Schedules `event` after `delay`.
     pub fn after(&mut self, delay: Duration, event: E) {
         self.count += 1;
         self.events.insert((self.now + delay, self.count), event);
     }
 
-    /// Lets `event` happen at `moment`, or now if that has passed.
+    /// Schedules `event` at `moment`, or immediately if that time has passed.
     pub fn at(&mut self, moment: Moment, event: E) {
         self.count += 1;
         self.events.insert((moment.max(self.now), self.count), event);
     }
 
-    /// The next event not later than `end`; none, and `end` is now.
+    /// Pops the next event and advances the clock to it. If that event is after `end`, advances to `end` and returns
+    /// `None`.
     pub fn next(&mut self, end: Moment) -> Option<E> {
         let entry = self.events.first_entry()?;
         if entry.key().0 > end {

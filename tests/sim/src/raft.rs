@@ -9,93 +9,84 @@
 use e2d_core::id::{ClusterId, MemberId, Nonce, Revision};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many entries a follower takes in one heartbeat.
+/// The maximum number of entries that a follower receives per heartbeat.
 const PORTION: usize = 100;
 
-/// One client write, unlike any other.
+/// The unique ID of a client write.
 pub type Write = u64;
 
-/// What a log entry does.
+/// The operation in a log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Op {
     /// A new leader's first entry.
     Lead,
     /// A client's write.
     Put(Write),
-    /// The marker after a restore.
+    /// Writes the restore marker.
     Mark,
-    /// A new member without a vote.
+    /// Adds a learner with this peer URL.
     AddLearner(MemberId, String),
-    /// A new member with a vote: what a supervisor must not do.
+    /// Adds a voter directly, which only a mutant does.
     AddVoter(MemberId, String),
-    /// A learner gets its vote.
     Promote(MemberId),
-    /// A member leaves for good.
     Remove(MemberId),
-    /// A member publishes its name, which it does when it first runs.
+    /// Publishes a member's name, which a member does when it first runs.
     Publish(MemberId, String),
 }
 
 impl Op {
-    /// Whether it changes the membership.
+    /// Returns whether this operation changes the membership.
     #[must_use]
     pub fn is_change(&self) -> bool {
         matches!(self, Self::AddLearner(..) | Self::AddVoter(..) | Self::Promote(_) | Self::Remove(_))
     }
 }
 
-/// One entry of a log.
+/// A Raft log entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
     /// The term of the leader that appended it.
     pub term: u64,
-    /// What it does.
     pub op: Op,
 }
 
-/// A member of a configuration.
+/// A member's entry in the Raft configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seat {
-    /// Its published name; empty until it ran.
+    /// The published name, which is empty until the member has run.
     pub name: String,
-    /// Its peer URL.
     pub peer_url: String,
-    /// Whether it has a vote.
+    /// `false` for a learner.
     pub voter: bool,
 }
 
-/// What a keyspace holds: enough to tell whether something was lost.
+/// A keyspace, reduced to what is needed to detect lost writes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Keys {
-    /// The writes in it, each with its revision.
+    /// The revision of each write.
     pub writes: BTreeMap<Write, Revision>,
-    /// Its revision.
     pub revision: Revision,
-    /// Whether the restore's marker is there.
+    /// Whether the restore marker has been written.
     pub marked: bool,
 }
 
 /// The configuration and keyspace after some prefix of a log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Applied {
-    /// The members, by id.
     pub seats: BTreeMap<MemberId, Seat>,
     /// Members that were removed; they can never return.
     pub removed: BTreeSet<MemberId>,
-    /// The keyspace.
     pub keys: Keys,
     /// How many entries were applied.
     pub index: usize,
 }
 
 impl Applied {
-    /// The ids of the voters.
     #[must_use]
     pub fn voters(&self) -> Vec<MemberId> {
         self.seats.iter().filter(|(_, seat)| seat.voter).map(|(id, _)| *id).collect()
     }
 
-    /// Whether a member has a vote.
     #[must_use]
     pub fn votes(&self, id: MemberId) -> bool {
         self.seats.get(&id).is_some_and(|seat| seat.voter)
@@ -137,37 +128,34 @@ impl Applied {
     }
 }
 
-/// The data of one member, as its disk keeps it.
+/// The persistent etcd data of one member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disk {
-    /// Its cluster.
     pub cluster: ClusterId,
-    /// Its id.
     pub member: MemberId,
-    /// Its current term.
     pub term: u64,
-    /// Whom it voted for in that term.
+    /// The candidate that it voted for in the current term.
     pub vote: Option<MemberId>,
-    /// Its log.
     pub log: Vec<Entry>,
-    /// How much of the log is known to be committed, and applied.
+    /// The state after the entries that this member knows to be committed.
     pub applied: Applied,
-    /// The keyspace and members that the log begins with, as a restore or a bootstrap wrote them.
+    /// The state before the first log entry, as a restore or a bootstrap wrote it.
     pub base: Applied,
-    /// Which making of this data it is: a truth that no node sees.
+    /// A unique number for each created data directory, which copies share. This is ground truth, which nodes cannot
+    /// see.
     pub serial: u64,
-    /// The claim that it was made for; 0 when it is older than any. A truth, too.
+    /// The nonce of the claim that the data was created for, or 0 if it predates e2d. This is also ground truth.
     pub claim: Nonce,
-    /// What members compare before they talk to one another: the cluster's id, unless a bug makes it
-    /// equal for all.
+    /// The cluster ID that peers compare before they exchange messages. It equals `cluster`, unless a mutant makes it
+    /// the same for all epochs.
     pub wire: ClusterId,
-    /// Whether it was written for a learner, which takes the leader's beginning over. A founder never
-    /// does.
+    /// Whether the data was created for a learner, which copies the leader's `base`. An initial member never does.
     pub joins: bool,
 }
 
 impl Disk {
-    /// The data of a founder, or, without seats, of an invited learner, before its first start.
+    /// Creates a member's data before its first start. With an empty configuration, the member joins as a learner;
+    /// otherwise it is an initial member.
     #[must_use]
     pub fn new(cluster: ClusterId, member: MemberId, seats: BTreeMap<MemberId, Seat>, keys: Keys, serial: u64) -> Self {
         let joins = seats.is_empty();
@@ -187,20 +175,20 @@ impl Disk {
         }
     }
 
-    /// The last entry's term and the log's length: how elections compare.
+    /// Returns the last entry's term and index, by which elections compare logs.
     #[must_use]
     pub fn last(&self) -> (u64, usize) {
         (self.log.last().map_or(1, |entry| entry.term), self.log.len())
     }
 
-    /// Whether a write is in the keyspace, or on its way into it.
+    /// Returns whether a write is applied, or is in the unapplied part of the log.
     #[must_use]
     pub fn holds(&self, write: Write) -> bool {
         let waiting = &self.log[self.applied.index.min(self.log.len())..];
         self.applied.keys.writes.contains_key(&write) || waiting.iter().any(|entry| entry.op == Op::Put(write))
     }
 
-    /// Who votes by the end of the log, committed or not.
+    /// Returns the voters at the end of the log, including uncommitted changes.
     #[must_use]
     pub fn voters(&self) -> Vec<MemberId> {
         let mut voters = self.applied.voters();
@@ -214,7 +202,7 @@ impl Disk {
         voters
     }
 
-    /// The keyspace with all that is in the log, committed or not.
+    /// Returns the keyspace after applying the entire log, including uncommitted entries.
     #[must_use]
     pub fn whole(&self) -> Keys {
         let mut whole = self.clone();
@@ -222,7 +210,7 @@ impl Disk {
         whole.applied.keys
     }
 
-    /// Changes of the membership that are in the log and not committed.
+    /// Returns the uncommitted membership changes in the log.
     pub fn pending_changes(&self) -> impl Iterator<Item = &Op> {
         self.log[self.applied.index.min(self.log.len())..].iter().map(|entry| &entry.op).filter(|op| op.is_change())
     }
@@ -234,11 +222,11 @@ impl Disk {
         }
     }
 
-    /// Takes a portion of the leader's log over: what conflicts is cut off, even if this member had
-    /// applied it.
+    /// Replicates one batch of the leader's log. Conflicting entries are truncated, even if this member had applied
+    /// them.
     ///
-    /// Where the two logs part is found from their ends, as raft does: equal terms at one place mean
-    /// equal logs up to it.
+    /// As in Raft, the search for the last common entry goes backwards: equal terms at one index imply equal logs up to
+    /// that index.
     fn follow(&mut self, leader: &Self) {
         if self.joins && self.log.is_empty() && self.base != leader.base {
             (self.base, self.applied) = (leader.base.clone(), leader.base.clone());
@@ -257,29 +245,28 @@ impl Disk {
     }
 }
 
-/// A running etcd.
+/// The volatile state of a running etcd.
 #[derive(Clone, Debug)]
 pub struct Server {
     /// The name it was started with.
     pub name: String,
-    /// Whether it holds itself for the leader.
+    /// Whether it considers itself the leader.
     pub leads: bool,
     /// The leader it follows.
     pub leader: Option<MemberId>,
-    /// Ticks since it last heard from a leader, or, as leader, from a majority.
+    /// Ticks since it last heard from a leader or, if it is the leader, from a majority.
     pub quiet: u32,
-    /// How many such ticks make it seek an election.
+    /// The election timeout in ticks.
     pub patience: u32,
-    /// Whether it found itself removed.
+    /// Whether it has learned that it was removed from the cluster.
     pub removed: bool,
-    /// When each other member was last heard, in ticks of this cluster model.
+    /// The tick at which each other member was last heard.
     pub heard: BTreeMap<MemberId, u64>,
-    /// How far each member's log was known to match, as leader.
+    /// On a leader, the match index of each member that answered the last heartbeat.
     pub matched: BTreeMap<MemberId, usize>,
 }
 
 impl Server {
-    /// A server that has just started.
     #[must_use]
     pub fn new(name: String, patience: u32) -> Self {
         Self {
@@ -294,23 +281,23 @@ impl Server {
         }
     }
 
-    /// Whether it leads, and had a majority at its last heartbeat.
+    /// Returns whether it is the leader and reached a majority at its last heartbeat.
     #[must_use]
     pub fn has_quorum(&self) -> bool {
         self.leads && self.quiet == 0
     }
 }
 
-/// Why etcd refuses a change of its members.
+/// Why etcd rejects a membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Refusal {
     /// A voter is not connected.
     Unhealthy,
-    /// A member has this peer URL.
+    /// Another member has this peer URL.
     UrlTaken,
     /// There is a learner already.
     TooManyLearners,
-    /// The learner has not caught up, or is none.
+    /// The member is not a learner, or has not caught up.
     NotReady,
 }
 
@@ -325,13 +312,11 @@ impl std::fmt::Display for Refusal {
     }
 }
 
-/// For how many ticks a member may be silent and still count as connected.
+/// For how many ticks after its last message a member still counts as connected.
 const CONNECTED: u64 = 20;
 
-/// etcd's own checks of an addition by the leader: everybody connected, no URL twice, one learner.
-///
-/// # Errors
-/// Why it refuses.
+/// Applies etcd's checks for adding a member: all voters are connected, the peer URL is unused, and there is no learner
+/// yet.
 pub fn may_add(tick: u64, disk: &Disk, server: &Server, peer_url: &str) -> Result<(), Refusal> {
     let connected = |id: &MemberId| {
         let heard = server.heard.get(id);
@@ -347,22 +332,18 @@ pub fn may_add(tick: u64, disk: &Disk, server: &Server, peer_url: &str) -> Resul
     if seats.values().any(|seat| !seat.voter) { Err(Refusal::TooManyLearners) } else { Ok(()) }
 }
 
-/// etcd's own check of a promotion by the leader: a learner that has nine tenths of its log.
-///
-/// # Errors
-/// Why it refuses.
+/// Applies etcd's check for a promotion: the member is a learner with at least 90 % of the leader's log.
 pub fn may_promote(disk: &Disk, server: &Server, member: MemberId) -> Result<(), Refusal> {
     let matched = server.matched.get(&member).copied().unwrap_or(0);
     if disk.applied.votes(member) || matched * 10 < disk.log.len() * 9 { Err(Refusal::NotReady) } else { Ok(()) }
 }
 
-/// One running member, for a step of the model: its disk and its server.
+/// The persistent and volatile state of one running member.
 pub type Pair<'a> = (&'a mut Disk, &'a mut Server);
 
-/// Lets one heartbeat pass among the members of one cluster id that run now.
+/// Simulates one heartbeat interval for the running members of one cluster.
 ///
-/// `reaches(a, b)`: whether packets of the machine of `a` come to that of `b`; an exchange needs both
-/// directions. Members are named by their place in `pairs`.
+/// `reaches(a, b)` returns whether packets from `pairs[a]` reach `pairs[b]`. An exchange needs both directions.
 pub fn step(
     tick: u64,
     pairs: &mut [Pair<'_>],
@@ -391,8 +372,8 @@ pub fn step(
     }
 }
 
-/// Members tell each other that they live, by connections that need both directions; one that was
-/// removed learns it from any that knows.
+/// Records which members hear each other, which needs a two-way connection. A removed member learns of its removal from
+/// any connected member that has applied it.
 fn hear(tick: u64, pairs: &mut [Pair<'_>], both: &dyn Fn(usize, usize) -> bool) {
     for to in 0..pairs.len() {
         let own = pairs[to].0.member;
@@ -400,7 +381,7 @@ fn hear(tick: u64, pairs: &mut [Pair<'_>], both: &dyn Fn(usize, usize) -> bool) 
         for from in (0..pairs.len()).filter(|from| *from != to && both(*from, to)) {
             let id = pairs[from].0.member;
             removed |= pairs[from].0.applied.removed.contains(&own);
-            // A follower hears its leader, and nobody else.
+            // Followers exchange messages only with the leader.
             let talks = pairs[to].1.leads || pairs[from].1.leads;
             if talks && pairs[to].0.applied.seats.contains_key(&id) {
                 pairs[to].1.heard.insert(id, tick);
@@ -439,7 +420,8 @@ fn lead(pairs: &mut [Pair<'_>], leader: usize, both: &dyn Fn(usize, usize) -> bo
     if let Some(&commit) = held.get(voters.len() / 2) {
         server.quiet = 0;
         server.leader = Some(id);
-        // A leader commits what its own term appended, and with it all before (raft, 5.4.2).
+        // A leader commits only entries of its own term, which also commits all earlier ones (Raft paper, section
+        // 5.4.2).
         if commit > 0 && disk.log[commit - 1].term == term {
             disk.advance(commit);
         }
@@ -454,7 +436,7 @@ fn lead(pairs: &mut [Pair<'_>], leader: usize, both: &dyn Fn(usize, usize) -> bo
     }
 }
 
-/// Two different members at once.
+/// Borrows two different members mutably.
 fn two<'p, 'a>(pairs: &'p mut [Pair<'a>], first: usize, second: usize) -> [&'p mut Pair<'a>; 2] {
     let (low, high) = pairs.split_at_mut(first.max(second));
     let (low, high) = (&mut low[first.min(second)], &mut high[0]);
@@ -467,7 +449,7 @@ fn elect(pairs: &mut [Pair<'_>], candidate: usize, both: &dyn Fn(usize, usize) -
     let grants = |other: usize| {
         let (disk, server) = &pairs[other];
         let is_voter = voters.contains(&disk.member);
-        // Pre-vote: nobody who hears a leader helps to replace it.
+        // Pre-vote: a member that still hears a leader does not vote for another candidate.
         let content = server.leader.is_some() && server.quiet <= server.patience && other != candidate;
         is_voter && both(candidate, other) && !content && !server.removed && disk.last() <= last
     };

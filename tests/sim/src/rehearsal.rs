@@ -16,7 +16,7 @@ use e2d_core::operator::Will;
 use rand::RngExt;
 use std::time::Duration;
 
-/// The faults of the scenario. The seed selects whether the cluster is idle, and whether it loses the store.
+/// Returns the faults of the scenario. The seed selects whether the cluster is idle, and whether it loses the store.
 pub(crate) fn faults(sim: &mut Sim) -> Drawn {
     let at = sim.millis(40_000, 50_000);
     let later = at + Duration::from_mins(1);
@@ -29,13 +29,13 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
                 .extend([(at.saturating_sub(Duration::from_secs(10)), Fault::Idle(true)), (later, Fault::Idle(false))]);
         }
         2 => drawn.extend([store(at, Access::Down), store(later, Access::Open)].concat()),
-        // The answer still counts during a later outage.
+        // A member's answer to the challenge still counts during a later store outage.
         _ => drawn.extend([store(at + Duration::from_secs(25), Access::Down), store(later, Access::Open)].concat()),
     }
     drawn
 }
 
-/// Starts one host for each member. Their operator may also try to recover the cluster from there.
+/// Starts a duplicate host for each member. The rehearsal's operator may also try `e2d recover` on them.
 pub(crate) fn start(sim: &mut Sim) {
     let is_first = sim.hosts.len() == sim.setup.hosts && sim.setup.sharing == Sharing::One;
     let Some(lineage) = sim.stores[0].lineage().filter(|lineage| is_first && lineage.state == LineageState::Live)

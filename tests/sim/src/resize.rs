@@ -73,7 +73,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-/// In the liveness phase, returns the drained nodes if the cluster does not reach its size without them.
+/// In the liveness phase, undoes the drains if the cluster does not reach its size without the drained nodes.
 pub(crate) fn operate(sim: &mut Sim, step: usize) {
     if sim.setup.story == Story::Resize && step >= 6 {
         submit(sim, Request::Undrain, 0);

@@ -9,16 +9,16 @@ use crate::sim::{Event, Sim};
 use crate::store::Access;
 use std::time::Duration;
 
-/// How long healing may take, in steps of five seconds.
+/// How many five-second steps the liveness phase normally lasts.
 const STEPS: usize = 50;
-/// How many more there are after a restore that goes on for longer, and how many in all.
+/// How many steps the liveness phase continues after a restore, termination or requested quarantine was last in
+/// progress.
 const STEPS_AFTER: usize = 25;
 const MOST_STEPS: usize = 200;
 
-/// What one seed did.
+/// The verdict and statistics of one run.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// How it ended.
     pub end: End,
     /// Writes acknowledged.
     pub acks: u64,
@@ -28,9 +28,9 @@ pub struct Outcome {
     pub evictions: u64,
     /// Data directories in quarantine at the end.
     pub quarantined: usize,
-    /// A digest of all that happened, to see that one seed is one story.
+    /// A digest of the run's actions and gossip packets, used to check determinism.
     pub digest: u64,
-    /// The story, if it was wanted.
+    /// The trace, which is empty unless tracing was requested.
     pub trace: Vec<String>,
 }
 
@@ -40,7 +40,7 @@ pub fn run(seed: u64, mutant: Option<Mutant>, traced: bool) -> Outcome {
     run_setup(Setup::new(seed, mutant), traced)
 }
 
-/// Runs the world of a setup.
+/// Runs the simulation that `setup` describes.
 #[must_use]
 pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     let story = setup.story;
@@ -61,7 +61,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     let mut end = None;
     let (mut step, mut steps) = (0, STEPS);
     while step < steps {
-        // As any init system would.
+        // Restart any e2d that has exited, as an init system would.
         (0..sim.hosts.len()).for_each(|h| sim.boot(h));
         let mut is_slow = false;
         if !matches!(story, Story::Ec2 | Story::Divergence | Story::Upgrade) {
@@ -103,7 +103,7 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
     }
 }
 
-/// Faults off: power, links, store and disks are whole, and everybody runs.
+/// Clears the network, store and power faults, releases holds, and boots every remaining host.
 fn mend(sim: &mut Sim) {
     sim.note(|| "-- faults cleared".into());
     let now = sim.queue.now();

@@ -6,56 +6,51 @@ use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use std::time::Duration;
 
-/// What lies on the disks and in the store before anybody starts.
+/// The contents of the disks and the store before any node starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begin {
-    /// Nothing.
     Empty,
-    /// A cluster of plain etcd on the first N machines, and an empty store.
+    /// A plain etcd cluster on the first `size` hosts, and an empty store.
     PlainEtcd,
-    /// Backups of another program in the store.
+    /// Go e2d backups in the store.
     OldBackups,
-    /// The same, and all nodes are told that their cluster is gone.
+    /// Go e2d backups in the store, and all nodes run with `--import`.
     Import,
 }
 
-/// Who shares a store with whom.
+/// Which hosts share a backup store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Sharing {
-    /// One store for all, as it should be.
+    /// All hosts share one store, which is the correct configuration.
     One,
-    /// The last of the first N machines has a private folder.
+    /// The last of the first `size` hosts has a private store directory.
     OneApart,
-    /// Everybody has a private folder.
+    /// Every host has a private store directory.
     AllApart,
 }
 
-/// What is being simulated.
+/// The parameters of one simulation run.
 #[derive(Clone, Copy, Debug)]
 pub struct Setup {
-    /// The seed of everything random.
+    /// The seed of all randomness in the run.
     pub seed: u64,
-    /// N.
+    /// The required cluster size.
     pub size: usize,
-    /// How many machines there are; those beyond N are spares.
+    /// The number of hosts. Those beyond `size` are spares.
     pub hosts: usize,
-    /// Whether there is a store.
     pub has_store: bool,
-    /// Who shares it.
     pub sharing: Sharing,
-    /// What there is before.
     pub begin: Begin,
-    /// Silence after which a voter without other proof of death is removed.
+    /// How long a voter must be unreachable before it is removed without other proof that it is gone.
     pub replace_after: Duration,
-    /// What breaks.
     pub story: Story,
-    /// A known bug, put back.
+    /// The injected bug, if any.
     pub mutant: Option<Mutant>,
 }
 
 impl Setup {
-    /// How long a restore takes in this world, of one that takes so long elsewhere: there are large databases too, and one of
-    /// them takes longer than a claim that gets nowhere is waited for.
+    /// Returns how long a restore takes, given its duration for a small database. One seed in eight has a large
+    /// database, whose restore outlasts the timeout for a claim that makes no progress.
     #[must_use]
     pub fn restores_within(&self, small: Duration) -> Duration {
         let is_large = self.seed % 8 == 5 && self.mutant.is_none();
@@ -74,7 +69,7 @@ impl Setup {
         matches!(self.story, Story::Any | Story::Divergence | Story::Upgrade)
     }
 
-    /// The world that a seed stands for, with a bug put back into it.
+    /// Derives a setup from a seed. With a mutant, it uses the scenario that exposes that mutant.
     #[must_use]
     pub fn new(seed: u64, mutant: Option<Mutant>) -> Self {
         let mut rng = ChaCha8Rng::seed_from_u64(seed ^ 0x5eed);

@@ -30,68 +30,65 @@ use rand_chacha::ChaCha8Rng;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How often the model of etcd makes a step: etcd's own heartbeat.
+/// The interval between steps of the etcd model, equal to etcd's heartbeat interval.
 pub const HEARTBEAT: Duration = Duration::from_millis(100);
 
-/// How long it may take until what happened is known to those whom it concerns.
+/// How long nodes may take to detect a change in a host or the network.
 const NEWS: Duration = Duration::from_secs(5);
 
-/// What may happen.
+/// A simulation event. A `usize` and a `BootId` identify the host and its e2d process.
 #[derive(Debug)]
 pub enum Event {
-    /// A process plans.
+    /// A process runs the planner.
     Plan(usize, BootId),
-    /// A process's gossip wants to tick.
+    /// A process's gossip timer fires.
     Wake(usize, BootId),
-    /// A process looks at its etcd and its disk.
+    /// A process observes its etcd and its disk.
     Observe(usize, BootId),
-    /// A process looks at the store; its how manieth look.
+    /// A process starts the store poll with this number.
     Look(usize, BootId, u64),
-    /// What the store showed comes back.
+    /// The store poll with this number completes.
     Looked(usize, BootId, u64, Box<Result<StoreView, Trouble>>),
-    /// A process records what its etcd has changed.
+    /// A process writes a delta.
     Record(usize, BootId),
     /// A numbered poll of the liveness record, which started at this moment, completes.
     Liveness(usize, BootId, u64, Moment),
-    /// Answers that are durable go out: to whom, to which question.
+    /// A process sends its reply to this peer's startup check with this request ID, after persisting what the reply
+    /// reports.
     Answer(usize, BootId, Peer, u64, Testimony),
-    /// An act goes on.
+    /// An action advances to its next stage.
     Act(Box<Step>),
-    /// A packet comes.
+    /// A gossip packet arrives.
     Arrive(Box<wire::Packet>),
-    /// All etcds exchange a heartbeat.
+    /// All etcd members exchange a heartbeat.
     Heartbeat,
     /// The client writes.
     Client,
-    /// Something breaks, or is mended.
+    /// A fault is injected or repaired.
     Fault(Fault),
 }
 
-/// The simulated world.
+/// The state of one simulation run.
 pub struct Sim {
-    /// What is simulated.
     pub setup: Setup,
-    /// The events.
     pub queue: Queue<Event>,
-    /// The one source of randomness.
+    /// The only source of randomness.
     pub rng: ChaCha8Rng,
-    /// The machines.
     pub hosts: Vec<Host>,
-    /// The stores: one, if all share it.
+    /// The backup stores. There is only one if all hosts share it.
     pub stores: Vec<Store>,
-    /// The network.
     pub network: Network,
-    /// What really happened, as no node knows it.
+    /// The ground truth, which nodes cannot see.
     pub ledger: Ledger,
-    /// Counts heartbeats.
+    /// The number of heartbeats so far.
     pub tick: u64,
-    /// The first promise that was broken.
+    /// The first violation of a guarantee.
     pub broken: Option<String>,
-    /// The story, if it is wanted.
+    /// The trace lines, if tracing is on.
     pub trace: Option<Vec<String>>,
-    /// Copies of disks that were made, by host.
+    /// The saved disk image of each host, for rollbacks.
     pub copies: BTreeMap<usize, Volume>,
-    /// Sums up all that happened, to see that one seed is one story.
+    /// A digest of the run's actions and gossip packets, used to check determinism.
     pub digest: u64,
     /// The etcd versions.
     pub upgrade: crate::upgrade::Model,
@@ -104,7 +101,7 @@ pub struct Sim {
 }
 
 impl Sim {
-    /// A world in which nothing runs yet.
+    /// Creates a simulation with all hosts powered off.
     #[must_use]
     pub fn new(setup: Setup) -> Self {
         let queue: Queue<Event> = Queue::default();
@@ -116,7 +113,7 @@ impl Sim {
             Sharing::AllApart => hosts.iter_mut().enumerate().for_each(|(h, host)| host.store = h),
         }
         let stores = hosts.iter().map(|host| host.store).max().unwrap_or(0) + 1;
-        // As if the client had written it before.
+        // The Go e2d backup has writes that count as the client's first ones.
         let old = matches!(setup.begin, Begin::OldBackups | Begin::Import);
         let old = old.then(|| Keys {
             writes: (1..=5).map(|n: u64| (n, Revision(n.cast_signed()))).collect(),
@@ -154,13 +151,13 @@ impl Sim {
         sim
     }
 
-    /// How long the world has existed.
+    /// Returns the virtual time since the run began.
     #[must_use]
     pub fn elapsed(&self) -> Duration {
         self.queue.now().since(self.started)
     }
 
-    /// Adds a line to the story.
+    /// Adds a line to the trace, if tracing is on.
     pub fn note(&mut self, line: impl FnOnce() -> String) {
         let at = self.elapsed();
         if let Some(trace) = &mut self.trace {
@@ -168,9 +165,9 @@ impl Sim {
         }
     }
 
-    /// Notes the first broken promise.
+    /// Records a violation of a guarantee. Only the first one is kept.
     pub fn breach(&mut self, promise: &str, what: &str) {
-        // See [`crate::rehearsal`].
+        // After a rehearsal has taken over, two clusters exist, and only S6 and S16 still apply.
         let applies = !self.ledger.taken_over || matches!(promise, "S6" | "S16");
         if self.broken.is_none() && applies {
             let text = format!("{promise} violated at {:.3} s: {what}", self.elapsed().as_secs_f64());
@@ -179,7 +176,7 @@ impl Sim {
         }
     }
 
-    /// Lets everything happen until `end`, or until a promise is broken.
+    /// Processes events until `end`, or until a guarantee is violated.
     pub fn run_until(&mut self, end: Moment) {
         while self.broken.is_none() {
             let Some(event) = self.queue.next(end) else { return };
@@ -188,26 +185,26 @@ impl Sim {
         }
     }
 
-    /// Adds to the digest of the story.
+    /// Adds these bytes and the current time to the run's digest.
     pub fn mix(&mut self, bytes: &[u8]) {
         let step = |sum: u64, word: u64| (sum ^ word).wrapping_mul(0x0100_0000_01b3).rotate_left(23);
         let chunks = bytes.chunks(8).map(|chunk| chunk.iter().fold(0, |word, byte| word << 8 | u64::from(*byte)));
         self.digest = chunks.fold(step(self.digest, self.queue.now().0), step);
     }
 
-    /// A random span, in milliseconds.
+    /// Returns a random duration of at least `from` and less than `to` milliseconds.
     pub fn millis(&mut self, from: u64, to: u64) -> Duration {
         Duration::from_millis(self.rng.random_range(from..to))
     }
 
-    /// Whether gossip passes between two machines, both ways.
+    /// Returns whether two hosts can exchange gossip in both directions.
     #[must_use]
     pub fn gossips(&self, a: usize, b: usize) -> bool {
         let carries = |a: usize, b: usize| a == b || self.network.carries_gossip(a, b);
         self.share_network(a, b) && carries(a, b) && carries(b, a)
     }
 
-    /// Whether the etcds of two machines can talk.
+    /// Returns whether two hosts can exchange Raft traffic in both directions.
     #[must_use]
     pub fn rafts(&self, a: usize, b: usize) -> bool {
         let carries = |a: usize, b: usize| a == b || self.network.carries_raft(a, b);
@@ -220,8 +217,7 @@ impl Sim {
         a.runs() && b.runs() && a.is_duplicate == b.is_duplicate
     }
 
-    /// Whether it has been so for long enough to be known: what passes between two
-    /// machines, and that they run.
+    /// Returns whether two hosts and the network have been unchanged for long enough that both know each other's state.
     #[must_use]
     pub fn is_settled(&self, a: usize, b: usize) -> bool {
         let now = self.queue.now();
@@ -230,7 +226,7 @@ impl Sim {
         now.since(changed) >= NEWS
     }
 
-    /// The store that a machine's folder is.
+    /// Returns the backup store that host `h` uses.
     #[must_use]
     pub fn store(&self, h: usize) -> &Store {
         &self.stores[self.hosts[h].store]

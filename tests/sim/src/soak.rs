@@ -7,20 +7,19 @@ use crate::sim::{Event, Sim};
 use rand::RngExt;
 use std::time::Duration;
 
-/// What was counted.
+/// The counters of a soak test.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Soaked {
-    /// How often a machine was frozen.
     pub freezes: u64,
-    /// How often some node held another for a suspect that then refuted, over all nodes.
+    /// How often a node suspected a peer that then refuted it, summed over all nodes.
     pub false_suspicions: u64,
-    /// How many members were removed, all of them alive.
+    /// How many members were removed. All of them were alive.
     pub evictions: u64,
-    /// The promise that was broken, if any was.
+    /// The first violation of a guarantee.
     pub broken: Option<String>,
 }
 
-/// Three nodes, 10 % loss, a freeze of 5 s now and then, and 10 s until a silent member is removed.
+/// Runs three nodes with 10 % packet loss, an occasional 5 s freeze, and a 10 s failure timeout.
 #[must_use]
 pub fn soak(seed: u64, span: Duration) -> Soaked {
     let mut sim = Sim::new(Setup {

@@ -12,104 +12,105 @@ use e2d_core::retention::{Kept, Recorded, Rules, is_over, superfluous};
 use e2d_core::time::Moment;
 use std::collections::BTreeMap;
 
-/// How the store treats one node.
+/// How the store responds to one node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Access {
-    /// It answers.
+    /// Requests succeed.
     #[default]
     Open,
-    /// It answers late.
+    /// Requests succeed after a delay of seconds.
     Slow,
-    /// It does not answer.
+    /// The store is unreachable.
     Down,
-    /// It refuses.
+    /// Requests fail with HTTP 403.
     Denied,
 }
 
 impl Access {
-    /// Whether requests get an answer of use.
+    /// Returns whether requests succeed.
     #[must_use]
     pub fn answers(self) -> bool {
         matches!(self, Self::Open | Self::Slow)
     }
 }
 
-/// One archive.
+/// A snapshot in the simulated store.
 #[derive(Clone, Debug)]
 pub struct Archive {
-    /// What the catalogue shows.
+    /// The metadata that a listing shows.
     pub seen: ArchiveSeen,
-    /// What it holds.
+    /// The stored contents, which a mutant may leave incomplete.
     pub keys: Keys,
-    /// What was read from etcd for it.
+    /// The correct contents, as read from etcd.
     pub whole: Keys,
     /// The cluster that it was taken from.
     pub cluster: ClusterId,
-    /// The claim that the taker's disk was made for.
+    /// The claim for which the source disk's data was created.
     pub claim: Nonce,
-    /// Whether it can be read.
+    /// Whether it is corrupt and cannot be read.
     pub damaged: bool,
     /// When it was written.
     pub kept: Moment,
 }
 
 impl Archive {
-    /// Whether nobody disagreed with what is in it, as far as the lineage object tells.
+    /// Returns whether a restore may use this snapshot. One from a sealed disk is usable only if the lineage object
+    /// names it.
     pub(crate) fn counts(&self, lineage: &Lineage) -> bool {
         !self.seen.sealed || lineage.named().any(|named| named == self.seen.id)
     }
 }
 
-/// What a cluster changed in a while.
+/// A delta in the simulated store.
 #[derive(Clone, Debug)]
 pub struct Segment {
-    /// The revision before.
+    /// The revision that precedes its first write.
     pub follows: Revision,
-    /// The last revision.
+    /// Its last revision.
     pub last: Revision,
-    /// The writes since, each with its revision.
+    /// Its writes, each with its revision.
     pub writes: Vec<(Write, Revision)>,
-    /// When it was there.
+    /// When it was written.
     pub kept: Moment,
 }
 
-/// The store.
+/// The contents of one backup store.
 #[derive(Clone, Debug, Default)]
 pub struct Store {
-    /// Every version of the lineage object, oldest first, and when it was written; none when somebody
-    /// had deleted it.
+    /// Every version of the lineage object with its write time, oldest first. `None` records a deletion.
     pub versions: Vec<(Moment, Option<Lineage>)>,
-    /// The archives, oldest first.
+    /// The snapshots, oldest first.
     pub archives: Vec<Archive>,
-    /// The newest verified archive of each cluster that there ever was: a truth that retention must keep to.
+    /// The latest verified snapshot that each cluster ever had. This is ground truth, against which pruning is checked.
     pub newest_verified: BTreeMap<ClusterId, ArchiveId>,
-    /// What was recorded of each cluster, in the order of last revisions.
+    /// The deltas of each cluster, ordered by last revision.
     pub segments: BTreeMap<ClusterId, Vec<Segment>>,
     /// The liveness record of each cluster.
     pub liveness: BTreeMap<ClusterId, LivenessRecord>,
-    /// The newest backup of another program.
+    /// The latest Go e2d backup.
     pub old: Option<Keys>,
 }
 
-/// Why a conditional write did not happen.
+/// A conditional write failed because the object had changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Conflict;
 
 impl Store {
-    /// The lineage object.
+    /// Returns the current lineage object.
     #[must_use]
     pub fn lineage(&self) -> Option<&Lineage> {
         self.versions.last().and_then(|(_, lineage)| lineage.as_ref())
     }
 
-    /// The lineage object as it was at a moment.
+    /// Returns the lineage object as it was at `moment`.
     #[must_use]
     pub fn lineage_at(&self, moment: Moment) -> Option<&Lineage> {
         let count = self.versions.partition_point(|(at, _)| *at <= moment);
         self.versions[..count].last().and_then(|(_, lineage)| lineage.as_ref())
     }
 
-    /// Deletes what no rule keeps of what was there at a moment, by a clock that is so many seconds wrong.
+    /// Applies the retention rules to the backups that existed at `moment`, using a clock that is skewed by the given
+    /// number of seconds.
     pub fn prune(&mut self, lineage: &Lineage, moment: Moment, wrong: i64, rules: &Rules) {
         let seconds = |moment: Moment| i64::try_from(moment.0 / 1_000_000).unwrap_or(i64::MAX);
         let there = self.archives.iter().filter(|archive| archive.kept <= moment);
@@ -133,7 +134,7 @@ impl Store {
         });
     }
 
-    /// One look, at the store as it was at `moment`.
+    /// Returns the result of polling the store as it was at `moment`.
     pub fn look(&self, access: Access, moment: Moment) -> Result<StoreView, Trouble> {
         match access {
             Access::Down => return Err(Trouble::Unreachable("no answer".into())),
@@ -153,10 +154,7 @@ impl Store {
         Ok(StoreView { lineage, archives: readable.collect(), others, ..StoreView::default() })
     }
 
-    /// Writes the lineage object if it is still at the version named.
-    ///
-    /// # Errors
-    /// [`Conflict`]: it is not, and nothing was written.
+    /// Writes the lineage object if it still has the version `replaces`. Otherwise it writes nothing.
     pub fn swap(&mut self, replaces: Option<&Version>, lineage: &Lineage, now: Moment) -> Result<(), Conflict> {
         let current = self.lineage().map(|_| version(self.versions.len()));
         if current.as_ref() != replaces {
@@ -166,17 +164,16 @@ impl Store {
         Ok(())
     }
 
-    /// Writes the lineage object whatever is there: what only a wrong store does.
+    /// Writes the lineage object unconditionally. Outside this module, only a mutant does that.
     pub fn put(&mut self, lineage: &Lineage, now: Moment) {
         self.versions.push((now, Some(lineage.clone())));
     }
 
-    /// Somebody deletes the lineage object.
     pub fn delete_lineage(&mut self, now: Moment) {
         self.versions.push((now, None));
     }
 
-    /// Keeps an archive, named by its content.
+    /// Stores a snapshot under an ID that is derived from its contents.
     pub fn keep(
         &mut self,
         seen: ArchiveSeen,
@@ -193,7 +190,7 @@ impl Store {
         id
     }
 
-    /// Keeps what a cluster has written between two moments.
+    /// Stores a delta with the writes between two states of a cluster's keyspace.
     pub fn record(&mut self, cluster: ClusterId, before: &Keys, after: &Keys, now: Moment) {
         let is_new = |(_, revision): &(Write, Revision)| *revision > before.revision;
         let writes = after.writes.clone().into_iter().filter(is_new).collect();
@@ -203,7 +200,8 @@ impl Store {
         segments.insert(place, segment);
     }
 
-    /// The segments that lead on from an archive without a gap, up to a revision, as they were there at a moment.
+    /// Returns the gapless chain of deltas from a snapshot up to revision `wanted`, using only those stored by
+    /// `moment`.
     fn way(&self, archive: &Archive, wanted: Revision, moment: Moment) -> impl Iterator<Item = &Segment> {
         let segments = self.segments.get(&archive.cluster).map(Vec::as_slice).unwrap_or_default();
         let mut at = archive.whole.revision;
@@ -216,7 +214,8 @@ impl Store {
         })
     }
 
-    /// How far an archive leads. As in the catalogue, one that is older than a verified one is not followed.
+    /// Returns the revision that a snapshot and its deltas reach. As in the real catalog, deltas are not followed from
+    /// a snapshot that is older than a verified one.
     fn reaches(&self, archive: &Archive, moment: Moment) -> Revision {
         let own = archive.seen.revision;
         let supersedes = |other: &Archive| {
@@ -226,14 +225,14 @@ impl Store {
         if archive.seen.sealed {
             return own;
         }
-        // The newest are the last.
+        // Search from the end, where the latest snapshots are.
         if self.archives.iter().rev().any(supersedes) {
             return own;
         }
         self.way(archive, Revision(i64::MAX), moment).last().map_or(own, |segment| segment.last)
     }
 
-    /// What an archive's content becomes with what was recorded up to a revision.
+    /// Applies a snapshot's deltas to `keys`, up to revision `wanted`.
     #[must_use]
     pub fn replay(&self, archive: &Archive, mut keys: Keys, wanted: Revision, moment: Moment) -> Keys {
         for segment in self.way(archive, wanted, moment) {
@@ -243,7 +242,7 @@ impl Store {
         keys
     }
 
-    /// What is to be restored, in truth.
+    /// Returns the keyspace that a correct restore of `source` produces.
     #[must_use]
     pub fn source(&self, source: &Source) -> Option<Keys> {
         let archive = self.archive(source.archive)?;
@@ -272,7 +271,7 @@ impl Store {
         (conflict, deltas().map(|delta| delta.last).fold(after, Revision::max))
     }
 
-    /// Where the record of a cluster ended at a moment.
+    /// Returns the latest keyspace of a cluster that verified snapshots and deltas could restore at `moment`.
     #[must_use]
     pub fn recorded(&self, cluster: ClusterId, moment: Moment) -> Option<Keys> {
         let counts = |archive: &&Archive| {
@@ -283,13 +282,12 @@ impl Store {
         Some(self.replay(newest, newest.whole.clone(), Revision(i64::MAX), moment))
     }
 
-    /// The archive of this name.
     #[must_use]
     pub fn archive(&self, id: ArchiveId) -> Option<&Archive> {
         self.archives.iter().find(|archive| archive.seen.id == id)
     }
 
-    /// An archive was read back, and is what it says.
+    /// Marks a snapshot as verified after it was read back.
     pub fn verified(&mut self, id: ArchiveId) {
         let Some(archive) = self.archives.iter_mut().find(|archive| archive.seen.id == id) else { return };
         archive.seen.verified = true;

@@ -80,7 +80,7 @@ pub(crate) fn observe(sim: &mut Sim, h: usize) {
     });
 }
 
-/// Lets the etcd that a host has just started crash, if its version would.
+/// Crashes the etcd that a host has just started, if its version would crash there.
 pub(crate) fn started(sim: &mut Sim, h: usize) {
     let process = sim.hosts[h].process.as_ref();
     let Some(release) = process.and_then(|process| e2d_core::upgrade::select(&process.world)) else { return };

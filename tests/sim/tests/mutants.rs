@@ -10,10 +10,11 @@ use e2d_sim::mutants::Mutant;
 use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
 
-/// In how many worlds a bug must show at least once. Most show in one of ten, the rarest in one of two hundred.
+/// The number of seeds within which a mutant must be caught. Most are caught by one seed in ten, the rarest by one in
+/// two hundred.
 const WORLDS: u64 = 1_000;
 
-/// Worlds of each story that must pass without any bug.
+/// The number of seeds of each scenario that must pass without a mutant.
 const SOUND: u64 = 8;
 
 fn caught(mutant: Mutant, promises: &[&str], known: u64) {
@@ -36,7 +37,7 @@ macro_rules! caught {
             caught(Mutant::$mutant, &[$(stringify!($promise)),+], $seed);
         })+
 
-        /// Whoever adds a bug to the table adds a line here.
+        /// A new entry in `Mutant::ALL` needs a line in the table below.
         #[test]
         fn every_known_bug_has_its_test() {
             let tested = [$(Mutant::$mutant),+];

@@ -5,7 +5,7 @@ use e2d_sim::invariants::comes_back::End;
 use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
 
-/// A seed tells the same story every time: else nothing that it shows could be looked into.
+/// A seed must produce the same events on every run, or a failure could not be reproduced.
 #[test]
 fn a_seed_repeats_to_the_event() {
     for seed in 0..10 {

@@ -13,7 +13,7 @@ use e2d_core::raftid;
 use rand::RngExt;
 use std::collections::BTreeMap;
 
-/// A digest of a keyspace, as `HashKV` gives it.
+/// Returns a digest of a keyspace, like etcd's `HashKV`.
 #[must_use]
 pub fn hash(keys: &Keys) -> u32 {
     let step = |sum: u64, word: u64| (sum ^ word).wrapping_mul(0x0100_0000_01b3).rotate_left(23);
@@ -22,13 +22,13 @@ pub fn hash(keys: &Keys) -> u32 {
     (sum ^ sum >> 32) as u32
 }
 
-/// The effects of these acts.
+/// Applies the actions on local data.
 pub(super) struct Effect;
 
 impl Effect {
     pub(super) fn start(sim: &mut Sim, h: usize, launch: &Launch) {
         if sim.hosts[h].volume.data.is_none() {
-            // An etcd that ends before it has written anything: a port in use, a full disk.
+            // etcd sometimes exits before it has written anything, for example on a port conflict or a full disk.
             if sim.rng.random_bool(0.04) {
                 sim.start_etcd(h, launch.name.clone(), launch.gate);
                 sim.end_etcd(h, ExitCause::Failed("bind: address already in use".into()));
@@ -65,7 +65,7 @@ impl Effect {
         }
     }
 
-    /// Takes what a linearizable read sees into the store, where it is not verified yet.
+    /// Stores an unverified snapshot of the data that a linearizable read sees.
     pub(super) fn archive(sim: &mut Sim, h: usize) -> Outcome {
         let failed = |why: &str| Outcome::Failed(why.into());
         let unfenced = sim.setup.mutant == Some(Mutant::UnfencedWriter);
@@ -89,7 +89,7 @@ impl Effect {
             revision: keys.revision,
             reaches: keys.revision,
             term: disk.term,
-            // What this very disk holds: a follower may lag behind the read.
+            // Use this disk's own index, because a follower may lag behind the linearizable read.
             index: disk.applied.index as u64,
             node,
             verified: false,
@@ -106,7 +106,7 @@ impl Effect {
         Outcome::Archived(id)
     }
 
-    /// Takes all that a sealed disk holds into the store, committed or not.
+    /// Stores the final snapshot of a sealed disk, including its uncommitted log entries.
     pub(super) fn conserve(sim: &mut Sim, h: usize) -> Outcome {
         let host = &sim.hosts[h];
         let (Some(disk), Some(place), Some(node)) = (&host.volume.data, host.volume.state.place, host.volume.node())
@@ -136,7 +136,7 @@ impl Effect {
         Outcome::Archived(sim.stores[store].keep(seen, keys, from, now))
     }
 
-    /// Reads an archive back.
+    /// Verifies a snapshot by reading it back from the store.
     pub(super) fn read_back(sim: &Sim, h: usize, id: ArchiveId) -> Outcome {
         match sim.store(h).archive(id) {
             Some(archive) if sim.hosts[h].access.answers() && !archive.damaged => Outcome::Archived(id),
@@ -155,7 +155,7 @@ impl Effect {
         Outcome::Compared(conflict.filter(|_| sim.setup.mutant != Some(Mutant::HigherRevisionWins)), last_delta)
     }
 
-    /// Makes an archive of what another program left in the store.
+    /// Converts the Go e2d backup in the store into a snapshot.
     pub(super) fn import(sim: &mut Sim, h: usize) -> Outcome {
         let (store, now, lineage) = (sim.hosts[h].store, sim.queue.now(), LineageId(sim.rng.random()));
         let Some(keys) = sim.stores[store].old.clone().filter(|_| sim.hosts[h].access.answers()) else {
@@ -207,10 +207,10 @@ fn try_restore(sim: &mut Sim, h: usize, source: &Source, launch: &Launch) -> Out
     Outcome::Ok
 }
 
-/// The data of a member that has never run.
+/// Creates the etcd data of a member that has never run.
 fn fresh(sim: &mut Sim, launch: &Launch, keys: Keys) -> Disk {
     sim.ledger.serials += 1;
-    // Names are published when a member runs, a founder's too.
+    // A member publishes its name only once it runs. That includes initial members.
     let seat = |(_, url): &(String, String)| {
         let id = raftid::founder(&[url], &launch.token);
         (id, Seat { name: String::new(), peer_url: url.clone(), voter: true })
@@ -226,7 +226,7 @@ fn fresh(sim: &mut Sim, launch: &Launch, keys: Keys) -> Disk {
             raftid::cluster(&ids)
         }
         Cluster::New => place.cluster,
-        // A newcomer is told what the cluster that it joins is called.
+        // A joining member learns the cluster ID from the existing members.
         Cluster::Existing => {
             let mut disks = sim.hosts.iter().filter_map(|host| host.volume.data.as_ref());
             disks.find(|disk| disk.cluster == place.cluster).map_or(place.cluster, |disk| disk.wire)

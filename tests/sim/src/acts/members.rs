@@ -11,10 +11,10 @@ use e2d_core::time::Moment;
 use rand::Rng;
 use std::time::Duration;
 
-/// How long a client waits for etcd.
+/// How long a client waits for a proposal to commit.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// An entry that was appended, and may be committed.
+/// A log entry that a leader has appended, and that may or may not commit.
 #[derive(Clone, Debug)]
 pub struct Proposal {
     leader: usize,
@@ -25,7 +25,7 @@ pub struct Proposal {
     at: Moment,
 }
 
-/// Appends to the leader's log, if this host's etcd reaches one with a quorum.
+/// Appends the action to the leader's log, if this host's etcd reaches a leader with quorum.
 pub fn propose(sim: &mut Sim, h: usize, action: &Action) -> Result<Proposal, String> {
     let leader = sim.leader_for(h).ok_or("no leader")?;
     let Some(disk) = sim.hosts[leader].volume.data.as_deref() else { return Err("no leader".into()) };
@@ -63,7 +63,7 @@ pub fn propose(sim: &mut Sim, h: usize, action: &Action) -> Result<Proposal, Str
     Ok(Proposal { leader, cluster: disk.cluster, term: disk.term, index: disk.log.len(), added, at })
 }
 
-/// How a proposal went, once that is known, or nobody waits for it any more.
+/// Returns the outcome of a proposal, or `None` while it is pending and has not timed out.
 pub fn settled(sim: &Sim, proposal: &Proposal, _action: &Action) -> Option<Outcome> {
     let failed = |why: &str| Some(Outcome::Failed(why.into()));
     let disk = sim.hosts[proposal.leader].volume.data.as_ref().filter(|disk| disk.cluster == proposal.cluster);
@@ -77,7 +77,8 @@ pub fn settled(sim: &Sim, proposal: &Proposal, _action: &Action) -> Option<Outco
     if sim.queue.now().since(proposal.at) > PATIENCE { failed("request timed out") } else { None }
 }
 
-/// Whom a removal names: an id, unless a bug goes by the name that the member had when it was chosen.
+/// Returns the member to remove. Under [`Mutant::LateEviction`], that is whichever member now has the target's peer
+/// URL.
 fn named(sim: &Sim, disk: &Disk, member: MemberId) -> MemberId {
     if sim.setup.mutant != Some(Mutant::LateEviction) {
         return member;
@@ -87,7 +88,7 @@ fn named(sim: &Sim, disk: &Disk, member: MemberId) -> MemberId {
     at_url.map_or(member, |(id, _)| *id)
 }
 
-/// etcd's own check of a change.
+/// Runs etcd's own validation of a membership change on the leader.
 fn may_change(
     sim: &Sim,
     leader: usize,

@@ -8,7 +8,7 @@ use e2d_core::retention::{Rules, Step};
 use rand::RngExt;
 use std::time::Duration;
 
-/// A story lasts minutes, and not years.
+/// Returns retention rules that are scaled down to a scenario of a few minutes.
 fn rules() -> Rules {
     let step = |age, every| Step { age: Duration::from_secs(age), every: Duration::from_secs(every) };
     Rules { steps: vec![step(20, 0), step(60, 30)] }
@@ -19,13 +19,13 @@ pub(super) fn prune(sim: &mut Sim, h: usize) -> Outcome {
     let host = &sim.hosts[h];
     let (true, Some(place)) = (host.access.answers(), host.volume.state.place) else { return failed("no store") };
     let (s, now) = (host.store, sim.queue.now());
-    // What is deleted was found a moment ago.
+    // Pruning works from a listing that is up to 3 s old.
     let found_at = now - sim.millis(0, 3_000);
     let Some(lineage) = sim.stores[s].lineage_at(found_at).cloned() else { return failed("no lineage") };
     if lineage.claim.nonce != place.claim {
         return failed("another epoch has begun");
     }
-    // Some clocks are hours wrong, and some are years.
+    // In one of five runs, the clock is wrong by up to three years.
     let wrong = if sim.rng.random_bool(0.2) { sim.rng.random_range(-100_000_000..100_000_000) } else { 0 };
     let before = sim.stores[s].archives.len();
     if sim.setup.mutant == Some(Mutant::AgeAlone) {

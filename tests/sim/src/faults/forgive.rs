@@ -8,11 +8,11 @@ use e2d_core::id::{ClusterId, MemberId, Revision};
 use e2d_core::quorum;
 use std::collections::BTreeMap;
 
-/// A disk was replaced by another, or by none.
+/// Updates the exemptions after a disk was lost or replaced.
 pub fn lost(sim: &mut Sim) {
     let holds = |host: &crate::host::Host| host.volume.data.is_some() && !host.gone;
     let nowhere = !sim.hosts.iter().any(holds);
-    // A store that nobody ever got to write to, or that somebody emptied, knows of no cluster either.
+    // A store that was never written, or that was emptied, has no trace of the cluster either.
     let is_empty = |store: &crate::store::Store| store.lineage().is_none() && store.archives.is_empty();
     if nowhere && (!sim.setup.has_store || sim.stores.iter().all(is_empty)) {
         sim.ledger.acked.clear();
@@ -40,14 +40,14 @@ pub(crate) fn replaced_unseen(sim: &mut Sim, cluster: ClusterId) {
     }
 }
 
-/// Forgets the writes that a majority of the disks of a cluster may lack.
+/// Exempts the acknowledged writes that a majority of a cluster's voters may lack.
 fn forgive(sim: &mut Sim, cluster: ClusterId) {
     let Some(newest) = crate::ledger::newest(sim, cluster) else { return };
     let voters = newest.applied.voters();
     let Some(acked) = sim.ledger.acked.get(&cluster) else { return };
     let mut kept = acked.clone();
     kept.retain(|write, _| {
-        // A member may have two disks by now, of which either may speak for it.
+        // After cloning, a member may have two disks, and either one may run under its ID.
         let mut lacks: BTreeMap<MemberId, bool> = BTreeMap::new();
         for disk in sim.hosts.iter().filter(|host| !host.gone).filter_map(|host| host.volume.data.as_ref()) {
             if disk.cluster == cluster && voters.contains(&disk.member) {
@@ -56,7 +56,8 @@ fn forgive(sim: &mut Sim, cluster: ClusterId) {
         }
         !quorum::reached(lacks.values().filter(|lacks| **lacks).count(), voters.len())
     });
-    // A cluster of one may have shown a revision whose write was never answered; no peer saw it.
+    // A single-member cluster may have exposed the revision of a write that it never acknowledged. No peer saw that
+    // write.
     let unanswered = voters.len() == 1 && newest.applied.keys.revision < sim.ledger.revision;
     if kept.len() < acked.len() || unanswered {
         sim.ledger.acked.insert(cluster, kept);

@@ -13,10 +13,11 @@ use std::time::Duration;
 /// The name under which requests are made.
 pub(crate) const OPERATOR: &str = "an operator";
 
-/// How long an operator waits before he tries again.
+/// How long an operator waits before retrying a refused request.
 const TRY_AGAIN: Duration = Duration::from_secs(2);
 
-/// What a command on the machine does. The operator says the truth about who is lost.
+/// Submits a cluster-wide operator request on host `h`. The operator declares exactly those members lost that really
+/// are.
 pub(super) fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
     let lost = lost(sim);
     let mut entropy = [0; 32];
@@ -34,7 +35,7 @@ pub(super) fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
             if let Some(process) = &mut sim.hosts[h].process {
                 process.busy[Track::Members as usize] = true;
             }
-            // A hold does not stop what a person orders.
+            // A hold does not block operator requests.
             let held = std::mem::take(&mut sim.hosts[h].held);
             crate::acts::begin(sim, h, Track::Members, action);
             sim.hosts[h].held = held;
@@ -49,7 +50,7 @@ pub(super) fn order(sim: &mut Sim, h: usize, will: Will, tries: u32) {
     }
 }
 
-/// The recorded members whose disks no machine has that may come back.
+/// Returns the members in the stored member list whose disks are permanently lost.
 fn lost(sim: &Sim) -> Vec<MemberId> {
     let Some(lineage) = sim.stores[0].lineage() else { return vec![] };
     let is_there = |member: MemberId| {
@@ -59,10 +60,11 @@ fn lost(sim: &Sim) -> Vec<MemberId> {
     lineage.members.iter().map(|member| member.member).filter(|member| !is_there(*member)).collect()
 }
 
-/// After so many steps without healing an operator gives up what is lost.
+/// The step of the liveness phase from which an operator runs `e2d recover` on a cluster that has not healed.
 const PATIENCE: usize = 20;
 
-/// What an operator does who finds the cluster paused, or without a majority for long.
+/// Acts as the operator in the liveness phase: resumes a paused cluster, or recovers one that has not healed for a long
+/// time.
 pub(crate) fn operate(sim: &mut Sim, step: usize) {
     let Some(lineage) = sim.stores[0].lineage() else { return };
     let is_there = |source: &Source| sim.stores[0].archive(source.archive).is_some();
@@ -81,7 +83,7 @@ pub(crate) fn operate(sim: &mut Sim, step: usize) {
     }
 }
 
-/// The step at which an operator first gives up a fenced node's data. Until then, the node may rejoin automatically.
+/// The step at which an operator first discards a fenced node's data. Until then, the node may rejoin automatically.
 const QUARANTINE_AFTER: usize = 10;
 
 /// Runs `e2d recover --quarantine` on each node whose status asks for it. Returns whether one accepted.

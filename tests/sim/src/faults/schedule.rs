@@ -7,21 +7,21 @@ use e2d_core::operator::Will;
 use rand::RngExt;
 use std::time::Duration;
 
-/// What one draw gives: faults, and when they strike.
+/// A list of faults, each with the delay after which it is injected.
 pub type Drawn = Vec<(Duration, Fault)>;
 
-/// The moments that a draw may use: when it begins, and when it ends.
+/// The start time of a fault, and two possible times for its repair.
 #[derive(Clone, Copy, Debug)]
 pub struct Span {
-    /// It begins.
+    /// The start time.
     pub at: Duration,
-    /// It ends soon.
+    /// The end time of a short fault.
     pub short: Duration,
-    /// It ends late.
+    /// The end time of a long fault.
     pub long: Duration,
 }
 
-/// Draws faults for `span`, beginning after `from`.
+/// Schedules random faults that start between `from` and `from + span`.
 pub fn schedule(sim: &mut Sim, from: Duration, span: Duration) {
     let count = sim.rng.random_range(2..9);
     for _ in 0..count {
@@ -31,7 +31,7 @@ pub fn schedule(sim: &mut Sim, from: Duration, span: Duration) {
         let drawn = if sim.rng.random_bool(0.25) { environment(sim, h, times) } else { draw(sim, h, times) };
         plan(sim, drawn);
     }
-    // Operators have their say in every third world.
+    // Every third seed also has operator requests.
     if sim.setup.mutant.is_none() && sim.setup.seed % 3 == 1 {
         let at = from + sim.millis(0, span.as_millis() as u64);
         let drawn = orders(sim, at);
@@ -39,7 +39,7 @@ pub fn schedule(sim: &mut Sim, from: Duration, span: Duration) {
     }
 }
 
-/// What operators order of the whole cluster, whatever else goes on.
+/// Picks cluster-wide operator requests, regardless of the other faults.
 fn orders(sim: &mut Sim, at: Duration) -> Drawn {
     let hosts = sim.hosts.len();
     let (h, other) = (sim.rng.random_range(0..hosts), sim.rng.random_range(0..hosts));
@@ -52,14 +52,14 @@ fn orders(sim: &mut Sim, at: Duration) -> Drawn {
     }
 }
 
-/// Lets what was drawn strike.
+/// Adds faults to the event queue.
 pub fn plan(sim: &mut Sim, drawn: Drawn) {
     for (when, fault) in drawn {
         sim.queue.after(when, Event::Fault(fault));
     }
 }
 
-/// One draw, about the machine `h` unless it is about all.
+/// Picks a random fault of a process, machine, link or the store. It affects host `h`, or all hosts.
 pub(crate) fn draw(sim: &mut Sim, h: usize, times: Span) -> Drawn {
     match sim.rng.random_range(0..4) {
         0 => processes(sim, h, times),
@@ -165,7 +165,7 @@ fn everybody(sim: &Sim, faults: impl Fn(usize) -> Drawn) -> Drawn {
     (0..sim.hosts.len()).flat_map(faults).collect()
 }
 
-/// Another of the first N machines, or the same if there is none.
+/// Returns another of the first `size` hosts, or `h` itself in a single-member cluster.
 fn other_than(sim: &mut Sim, h: usize) -> usize {
     (h + 1 + sim.rng.random_range(0..sim.setup.size.max(2) - 1)) % sim.setup.size
 }

@@ -11,44 +11,46 @@ use e2d_core::operator::Will;
 use rand::RngExt;
 use std::time::Duration;
 
-/// What breaks.
+/// A fault scenario. The variant names are the values of `--story`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Story {
-    /// Anything.
+    /// A random fault schedule.
     Any,
-    /// Nothing, but for what the caller does.
+    /// No faults, except those that the caller injects.
     Nothing,
-    /// All disks are lost at once, while the store is moody and restores are torn.
+    /// All disks are lost at once, followed by store outages, power losses and crashes during the restore.
     AllLost,
-    /// All disks are lost, and the founders are parted while they restore.
+    /// All disks are lost, and the initial members are partitioned while they restore.
     PartedRestore,
-    /// All disks are lost, and the store is away, or shows only damaged archives.
+    /// All disks are lost, and the store is unavailable or has only corrupt snapshots.
     LostInTheDark,
-    /// The first founders are parted from one another and from the store, by turns.
+    /// Partitions and store faults alternate during bootstrap.
     PartedBirth,
-    /// Without a store, five machines of which three are to found, parted by turns.
+    /// Five hosts vote to bootstrap three members without a store, under changing partitions.
     PartedVows,
-    /// Two spares, parted from all members.
+    /// Two spares are partitioned from all members.
     PartedSpares,
-    /// Members are replaced elsewhere while the store is away, then the old ones come back empty.
+    /// Spares replace two members during a store outage, so the stored member list is outdated. The original hosts then
+    /// return with empty disks.
     LaggingRecord,
-    /// A member is cut off, with or without its e2d, and then all the others lose their disks.
+    /// A member is partitioned, with its e2d running or killed, and then all other members lose their disks.
     Straggler,
-    /// Operators pause the cluster, let it go on, recover it, or have it go back, while machines come and go.
+    /// Operators pause, resume, recover or restore the cluster while machines fail.
     Endings,
-    /// A cluster is paused while its leader is alone with some writes, goes on where its disks are, and loses all of them before another archive is due.
+    /// The cluster is paused while only its leader has some writes, and resumes from its disks. It then loses all disks
+    /// before the next snapshot is due.
     Outlived,
-    /// A paused cluster is resumed by machines that do not see its disks, and these do not see the store.
+    /// Spares resume a paused cluster while its members can reach neither the spares nor the store.
     Unseen,
-    /// Single members come and go: cut off, blocked, wiped, killed again and again.
+    /// One member at a time is partitioned, blocked on one port, wiped or frozen.
     Replacements,
-    /// One machine is gone for good, the others lose power and flap.
+    /// One member is lost permanently, the others lose power, and the spare's gossip flaps.
     Gone,
-    /// Two times N machines, parted in two halves from the beginning, and a slow store.
+    /// Six hosts for a cluster of three start in two partitioned halves, with a slow store.
     TwoHalves,
-    /// All services, or all machines, stop and start again, and some come back late.
+    /// All e2d services or all machines stop together, and restart at different times.
     Outages,
-    /// A cluster begins with the backup of another program, while processes and the store come and go, and loses all its disks later.
+    /// The cluster imports a Go e2d backup during crashes and store outages, and later loses all its disks.
     Imported,
     /// Instances are terminated, stopped or missing from EC2 listings, with no operator: see [`crate::ec2`].
     Ec2,
@@ -68,7 +70,7 @@ pub enum Story {
     OldImage,
 }
 
-/// All of them.
+/// Every scenario except `Nothing`.
 pub const ALL: [Story; 25] = [
     Story::Any,
     Story::AllLost,
@@ -98,7 +100,7 @@ pub const ALL: [Story; 25] = [
 ];
 
 impl Story {
-    /// The setup that it needs.
+    /// Adjusts a setup to this scenario's requirements.
     #[must_use]
     pub fn stage(self, setup: Setup) -> Setup {
         use crate::setup::{Begin, Sharing};
@@ -130,13 +132,13 @@ impl Story {
         }
     }
 
-    /// Whether the spares come when the members are chosen, so that it is known who they are.
+    /// Returns whether the spares boot only after bootstrap, so that the first hosts are known to be the members.
     #[must_use]
     pub fn holds_spares_back(self) -> bool {
         !matches!(self, Self::Any | Self::Nothing | Self::PartedBirth | Self::PartedVows | Self::TwoHalves)
     }
 
-    /// Lets its faults strike. Says how long it takes.
+    /// Schedules this scenario's faults, and returns the length of the safety phase.
     pub fn tell(self, sim: &mut Sim) -> Duration {
         let drawn = match self {
             Self::Any => {
@@ -187,7 +189,7 @@ impl Story {
     }
 }
 
-/// A moment about `seconds` after the beginning.
+/// Returns `seconds` plus up to 4 s of jitter.
 fn about(sim: &mut Sim, seconds: u64) -> Duration {
     Duration::from_secs(seconds) + sim.millis(0, 4_000)
 }
@@ -316,7 +318,7 @@ fn parted_vows(sim: &mut Sim) -> Drawn {
                 drawn.push((at, Fault::Cut(from, to)));
             }
         }
-        // Whoever has just vowed, or has just seen all vows, may fall silent there.
+        // A host may freeze or lose power just after it has voted, or just after it has seen all votes.
         let h = sim.rng.random_range(0..5);
         let back = at + sim.millis(500, 8_000);
         match sim.rng.random_range(0..4) {
@@ -412,7 +414,7 @@ fn endings(sim: &mut Sim) -> Drawn {
         let soon = at + sim.millis(100, 15_000);
         let later = soon + sim.millis(5_000, 25_000);
         match sim.rng.random_range(0..10) {
-            // One lags behind, and sees nobody but the store.
+            // One member is partitioned from all others and lags behind, but still reaches the store.
             8 | 9 => {
                 let others: Vec<usize> = (0..sim.hosts.len()).filter(|n| *n != h).collect();
                 drawn.extend(part(at.saturating_sub(Duration::from_secs(14)), &[h], &others));
@@ -455,7 +457,7 @@ fn outlived(sim: &mut Sim) -> Drawn {
     drawn
 }
 
-/// What may happen to a cluster that is being ended, or rests.
+/// Picks a fault that lasts from `from` to `to`, while the cluster is pausing, paused or restoring.
 fn meanwhile(sim: &mut Sim, from: Duration, to: Duration) -> Drawn {
     let (h, hosts) = (some_host(sim), 0..sim.hosts.len());
     match sim.rng.random_range(0..8) {

@@ -12,10 +12,11 @@ use e2d_core::memory::{Phase, State};
 use e2d_core::quorum;
 use std::time::Duration;
 
-/// The age of a poll that a node takes for fresh: it may be slow, come from a cache, and be two seconds old.
+/// The maximum age of a store poll that a node considers fresh: the poll may be slow, served from a cache, and
+/// completed two seconds ago.
 const POLL_AGE: Duration = Duration::from_secs(12);
 
-/// A leader is about to remove a member: is the rest enough?
+/// Checks that the remaining voters have quorum when a leader removes a member.
 pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     let Some(disk) = &sim.hosts[leader].volume.data else { return };
     if !disk.applied.votes(member) {
@@ -29,7 +30,7 @@ pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     }
 }
 
-/// Whether a member has been away for long enough to be known to be.
+/// Returns whether a member has missed heartbeats for at least 5 s, which is long enough for nodes to detect it.
 pub(super) fn is_absent(sim: &Sim, member: MemberId) -> bool {
     let presence = sim.ledger.presence.get(&member).copied().unwrap_or_default();
     presence.missed > presence.heard && presence.missed.since(presence.heard).as_secs() >= 5
@@ -40,7 +41,7 @@ fn was_heard(sim: &Sim, member: MemberId) -> bool {
     presence.is_some_and(|presence| sim.queue.now().since(presence.heard).as_secs() < 5)
 }
 
-/// A disk is about to note something: if it gives its identity up, can the rest commit without it?
+/// Checks a write of the `state` file. If the node retires its ID, the other voters must have quorum without it.
 pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     let volume = &sim.hosts[h].volume;
     if state.phase != Phase::Abandoned || volume.state.phase == Phase::Abandoned || super::fenced::is_requested(state) {
@@ -50,17 +51,17 @@ pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     let twin = |(other, host): (usize, &crate::host::Host)| {
         other != h && !host.gone && host.volume.data.as_ref().is_some_and(|twin| twin.member == disk.member)
     };
-    // A copy has an original, what went back in time must not speak, and what was restored and has never run is in the
-    // store.
+    // Retiring is safe for a clone, whose original has the data; for a rolled-back disk, which must not run; and for
+    // restored data that has never run, which is in the store.
     let newest = ledger::newest(sim, disk.cluster);
     let is_old = volume.set_back && newest.is_some_and(|newest| newest.last() > disk.last());
     if is_old || disk.log.is_empty() || sim.hosts.iter().enumerate().any(twin) {
         return;
     }
-    // What is paused is in the store.
+    // The data of a paused epoch is in the store.
     let is_kept = sim.store(h).lineage().is_some_and(|lineage| {
         let is_there = |id| sim.store(h).archive(id).is_some();
-        // What cannot be read cannot be kept either.
+        // Unreadable data cannot be backed up anyway.
         lineage.pinned.is_some_and(|pinned| is_there(pinned.archive) && (pinned.epoch == place.epoch || volume.damaged))
     });
     let over = is_kept || sim.ledger.live.keys().next_back().is_some_and(|epoch| *epoch > place.epoch);
@@ -69,11 +70,11 @@ pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     let furthest = disks.filter(|other| other.cluster == disk.cluster).max_by_key(|other| other.applied.index);
     let is_member = newest.into_iter().chain(furthest).all(|other| other.applied.seats.contains_key(&disk.member));
     let whole = ledger::whole(sim, disk.cluster, Some(h));
-    // Who was there a moment ago is there, for all that anybody knows.
+    // A member that was heard recently counts as present, because no node can know otherwise yet.
     let stays = |id: &&MemberId| whole.contains(*id) || (**id != disk.member && was_heard(sim, **id));
     let voters = newest.map(|newest| newest.applied.voters()).unwrap_or_default();
     let (others, voters) = (voters.iter().filter(stays).count(), voters.len());
-    // The only member of an epoch that went live knows whether it has served.
+    // A live epoch counts as having served, unless it has a single member, which knows whether it really has.
     let live = sim.ledger.live.get(&place.epoch) == Some(&disk.cluster);
     // The epoch can go live after the last store poll of a member whose restored data is unreadable.
     let stored = sim.store(h).lineage_at(sim.queue.now() - POLL_AGE);
@@ -89,7 +90,7 @@ pub fn notes(sim: &mut Sim, h: usize, state: &State) {
     }
 }
 
-/// etcd is about to be stopped.
+/// Checks that etcd is fenced only if a newer epoch has been claimed.
 pub fn stops(sim: &mut Sim, h: usize, why: &StopReason) {
     let Some(place) = sim.hosts[h].volume.state.place.filter(|_| matches!(why, StopReason::Fenced { .. })) else {
         return;

@@ -14,22 +14,21 @@ use e2d_core::id::{ClusterId, Epoch, Revision};
 use e2d_core::lineage::{Lineage, LineageState};
 use e2d_core::quorum;
 
-/// How many steps of the liveness phase a cluster that was taken over is watched for.
+/// For how many steps of the liveness phase a run continues after a rehearsal has taken over, to check fencing.
 const FENCING_STEPS: usize = 15;
 
-/// How one seed ended.
+/// The result of running one seed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum End {
-    /// Everything healed.
     Healed,
-    /// It waits for a person, and is right to: why.
+    /// The cluster correctly waits for an operator, for this reason.
     Person(String),
-    /// A promise was broken: which, and how.
+    /// A guarantee was violated. The text names it and the violation.
     Broken(String),
 }
 
-/// Whether all is well, or beyond repair; `None` while it may still heal. `acks` is how many writes had
-/// been acknowledged when the faults ended.
+/// Returns the verdict if the run can end, or `None` while the cluster may still heal. `acks` is the number of writes
+/// that had been acknowledged when the faults ended.
 #[must_use]
 pub fn verdict(sim: &Sim, acks: u64, step: usize) -> Option<End> {
     if sim.ledger.taken_over {
@@ -73,7 +72,7 @@ fn record_is_right(sim: &Sim) -> bool {
     lineage.state == LineageState::Live && recorded == listed
 }
 
-/// Nothing healed in the time that there was: is that right?
+/// Returns the verdict for a cluster that did not heal in time. It passes only if an operator is really needed.
 #[must_use]
 pub fn judge(sim: &Sim) -> End {
     let person = |why: &str| End::Person(why.into());
@@ -91,7 +90,8 @@ pub fn judge(sim: &Sim) -> End {
     }
     let stored = sim.stores.first().and_then(|store| store.lineage());
     let told = sim.hosts.iter().filter_map(|host| host.volume.recall.lineage.as_ref());
-    // Without a store a spare may still remember a cluster whose disks are all gone, and after which another was born.
+    // Without a store, a spare may still remember an earlier cluster whose disks are all lost, so prefer a cluster that
+    // has a disk.
     let told = told.max_by_key(|copy| (is_held(sim, copy.cluster_id()), copy.seq));
     let why = match stored.or(told) {
         Some(lineage) => lineage_needs_person(sim, lineage),
@@ -100,7 +100,7 @@ pub fn judge(sim: &Sim) -> End {
     why.map_or_else(|| End::Broken(format!("S13: not healed: {}", reports(sim))), End::Person)
 }
 
-/// Whether a machine that is not gone for good has data of a cluster.
+/// Returns whether a machine that is not permanently lost has data of this cluster.
 fn is_held(sim: &Sim, cluster: ClusterId) -> bool {
     let holds = |host: &crate::host::Host| host.volume.data.as_ref().is_some_and(|disk| disk.cluster == cluster);
     sim.hosts.iter().any(|host| !host.gone && holds(host))
@@ -120,7 +120,7 @@ fn lineage_needs_person(sim: &Sim, lineage: &Lineage) -> Option<String> {
     if lineage.members.iter().any(|member| dead(&member.peer_url)) {
         return Some("a member's host is permanently lost and has no replacement".into());
     }
-    // A folder of its own goes with its machine; one store for all does not.
+    // A private store directory is lost with its machine, but a shared store is not.
     let is_lost = |h: usize| sim.setup.sharing != Sharing::One && sim.hosts[h].gone;
     let stored = (0..sim.hosts.len()).any(|h| !is_lost(h) && sim.store(h).lineage().is_some());
     if sim.setup.has_store && !stored {

@@ -1,7 +1,7 @@
-//! S16: a node of an older epoch neither writes backups into a newer one nor joins its raft.
+//! S16: a node of an older epoch neither writes backups into a newer one nor joins its Raft group.
 //!
 //! It stops once it can read the store, and keeps writes that the newer epoch lacks if it still had quorum. Checked at
-//! snapshots, etcd starts, lineage writes and quarantines. Not checked: deletions (see `outlive`).
+//! snapshots, etcd starts, lineage writes and quarantines. Not checked: deletions (see S14).
 
 use crate::faults::operator::OPERATOR;
 use crate::sim::Sim;
@@ -12,7 +12,8 @@ use e2d_core::lineage::Lineage;
 use e2d_core::memory::Phase;
 use std::time::Duration;
 
-/// One poll interval of a settled member, a slow poll that was under way, and the stop.
+/// The time allowed for fencing: a settled member's poll interval, plus a slow poll that was in flight, plus stopping
+/// etcd.
 const FENCED_WITHIN: Duration = Duration::from_secs(45);
 
 /// Returns whether a host runs a sole voter's disk image of a superseded epoch. It has no peer to ask, and starts
@@ -45,7 +46,7 @@ pub fn check(sim: &mut Sim) {
     }
 }
 
-/// Checks that a member which was fenced with quorum gives up its newer writes only at an operator's request.
+/// Checks that a member which was fenced with quorum discards its newer writes only at an operator's request.
 pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
     let volume = &sim.hosts[h].volume;
     let is_member = volume.state.phase == Phase::Member && !volume.damaged;
@@ -72,7 +73,7 @@ pub(super) fn is_requested(state: &e2d_core::memory::State) -> bool {
     state.because.as_ref().is_some_and(|because| because.ends_with(OPERATOR) && because.contains("requested by"))
 }
 
-/// An archive is kept in an epoch's folder: was it taken from that epoch's cluster?
+/// Checks that a snapshot which is stored under an epoch comes from that epoch's cluster.
 pub fn archives(sim: &mut Sim, h: usize, epoch: Epoch) {
     let cluster = sim.hosts[h].volume.data.as_ref().map(|disk| disk.cluster);
     if sim.ledger.live.get(&epoch).is_some_and(|live| Some(*live) != cluster) {
@@ -80,7 +81,7 @@ pub fn archives(sim: &mut Sim, h: usize, epoch: Epoch) {
     }
 }
 
-/// etcd starts: would members of another cluster take it for one of theirs?
+/// Checks that a starting etcd does not share its cluster ID with a running member of another cluster.
 pub fn starts(sim: &mut Sim, h: usize) {
     let Some(disk) = &sim.hosts[h].volume.data else { return };
     let (wire, cluster) = (disk.wire, disk.cluster);
@@ -94,7 +95,7 @@ pub fn starts(sim: &mut Sim, h: usize) {
     }
 }
 
-/// The lineage object never goes back to an older epoch.
+/// Checks that the lineage object never reverts to an older epoch.
 pub fn written(sim: &mut Sim, lineage: &Lineage) {
     let newest = sim.ledger.live.keys().next_back().copied();
     if newest.is_some_and(|newest| newest > lineage.epoch) {

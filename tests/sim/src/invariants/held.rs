@@ -6,7 +6,6 @@
 use crate::sim::Sim;
 use e2d_core::action::Action;
 
-/// An act begins.
 pub fn begins(sim: &mut Sim, h: usize, action: &Action) {
     let host = &sim.hosts[h];
     let lineage = host.process.as_ref().and_then(|process| process.world.lineage());

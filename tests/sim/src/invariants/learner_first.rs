@@ -6,18 +6,20 @@
 use crate::raft::Op;
 use crate::sim::Sim;
 
-/// How many entries a learner may lack.
+/// How many log entries a learner may lag behind the leader when it is promoted.
 const BEHIND: usize = 500;
 
-/// How many it may lack however short the log is, of which a tenth is nothing: what is written while it says so.
+/// The lag in entries that is always allowed, even if it exceeds 10 % of a short log. It covers writes that arrive
+/// while the learner's progress is reported.
 const MOMENT: usize = 10;
 
-/// A change is about to be appended.
+/// Checks that a learner has caught up when its promotion is proposed.
 pub fn proposed(sim: &mut Sim, leader: usize, op: &Op) {
     let Op::Promote(member) = op else { return };
     let applied = |h: usize| sim.hosts[h].volume.data.as_ref().map_or(0, |disk| disk.applied.index);
     let speaks = (0..sim.hosts.len()).filter(|h| sim.hosts[*h].speaks() == Some(*member)).map(applied).max();
-    // What it last had counts for a moment longer: nobody can know that it has gone.
+    // A learner's last known index counts for 5 s after it was last heard, because no node can know yet that it is
+    // down.
     let presence = sim.ledger.presence.get(member);
     let lately = presence.is_some_and(|presence| sim.queue.now().since(presence.heard).as_secs() < 5);
     let last = sim.ledger.speakers.get(member).filter(|_| lately).map(|(_, applied)| *applied);
@@ -30,7 +32,7 @@ pub fn proposed(sim: &mut Sim, leader: usize, op: &Op) {
     }
 }
 
-/// A voter that was not there from the beginning has run before it got its vote.
+/// Checks that every voter other than an initial member has run.
 pub fn check(sim: &mut Sim) {
     let mut broken = None;
     for host in &sim.hosts {

@@ -9,7 +9,7 @@ use e2d_core::action::{Cluster, Launch};
 use e2d_core::id::{ClusterId, Nonce};
 use e2d_core::lineage::{ClaimKind, Lineage, LineageState};
 
-/// A birth is claimed: was nothing there?
+/// Checks that a bootstrap is claimed only if no earlier cluster or backup exists.
 pub fn written(sim: &mut Sim, lineage: &Lineage) {
     let birth = lineage.state == LineageState::Forming && lineage.claim.kind == ClaimKind::Birth;
     if birth && has_lived(sim, lineage.cluster_id(), lineage.claim.nonce) {
@@ -17,7 +17,7 @@ pub fn written(sim: &mut Sim, lineage: &Lineage) {
     }
 }
 
-/// etcd is about to begin on an empty directory.
+/// Checks an etcd that starts on an empty data directory.
 pub fn begins(sim: &mut Sim, h: usize, launch: &Launch) {
     if launch.cluster == Cluster::Existing {
         return;
@@ -33,7 +33,8 @@ pub fn begins(sim: &mut Sim, h: usize, launch: &Launch) {
     }
 }
 
-/// Whether there was anything before this claim's cluster: another one that lived, or a backup of one.
+/// Returns whether data existed before this claim's cluster: another cluster that was live or served, or a backup of
+/// one.
 fn has_lived(sim: &Sim, but: ClusterId, claim: Nonce) -> bool {
     let mut lived = sim.ledger.live.values().chain(&sim.ledger.served).chain(&sim.ledger.plain);
     let mut archives = sim.stores.iter().flat_map(|store| &store.archives);
@@ -42,8 +43,8 @@ fn has_lived(sim: &Sim, but: ClusterId, claim: Nonce) -> bool {
     backups || lived.any(|cluster| *cluster != but && !is_traceless(sim, *cluster))
 }
 
-/// Whether this is the cluster from before e2d, lost before it had a lineage with all its disks, but for those of machines that
-/// are off: nobody can see these, and the store was never told of them.
+/// Returns whether this is the pre-existing plain etcd cluster and no node can detect it: it never had a lineage, and
+/// its only remaining disks are on machines where nothing runs.
 fn is_traceless(sim: &Sim, cluster: ClusterId) -> bool {
     let holds = |host: &crate::host::Host| {
         let is_off = host.process.is_none() && host.etcd.is_none();
@@ -53,7 +54,7 @@ fn is_traceless(sim: &Sim, cluster: ClusterId) -> bool {
     sim.ledger.plain == Some(cluster) && !recorded && !sim.hosts.iter().any(holds)
 }
 
-/// Whether a machine that can be talked to holds the data of a cluster that served.
+/// Returns whether host `h` can reach a host with data of another cluster that has served.
 fn is_in_sight(sim: &Sim, h: usize, but: ClusterId) -> bool {
     (0..sim.hosts.len()).any(|other| {
         let host = &sim.hosts[other];

@@ -11,7 +11,7 @@ use e2d_core::memory::Phase;
 use e2d_core::quorum;
 use std::collections::BTreeMap;
 
-/// Every acknowledged write of a cluster is in what its leader serves.
+/// Checks that each leader with quorum has every write that its cluster acknowledged.
 pub fn check(sim: &mut Sim) {
     let mut lost = None;
     for (h, host) in sim.hosts.iter().enumerate() {
@@ -26,7 +26,8 @@ pub fn check(sim: &mut Sim) {
     }
 }
 
-/// A new epoch may be claimed, and may serve, only when no older cluster has a quorum of whole disks left.
+/// Checks a write of the lineage object. A new epoch may be claimed or go live only if no older cluster still has a
+/// quorum of intact disks.
 pub fn written(sim: &mut Sim, lineage: &Lineage) {
     if lineage.state == LineageState::Paused {
         keeps_everything(sim, lineage);
@@ -50,7 +51,7 @@ pub fn written(sim: &mut Sim, lineage: &Lineage) {
     }
 }
 
-/// A pause keeps every acknowledged write that is on a sealed disk.
+/// Checks that a pause's final snapshot has every acknowledged write that is on a sealed disk.
 fn keeps_everything(sim: &mut Sim, lineage: &Lineage) {
     let (Some(pinned), cluster) = (lineage.pinned, lineage.cluster_id()) else { return };
     if sim.ledger.forgiven.contains(&cluster) || pinned.epoch != lineage.epoch {
@@ -74,7 +75,8 @@ fn keeps_everything(sim: &mut Sim, lineage: &Lineage) {
     }
 }
 
-/// A restore has every acknowledged write up to its revision. A survivor's snapshot may lack those that are in no backup.
+/// Checks that a restore has every acknowledged write up to its revision. A survivor's snapshot may lack those that are
+/// in no backup.
 fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
     let Some(source) = lineage.claim.source.filter(|source| !sim.ledger.named.contains(&source.archive)) else {
         return;
@@ -98,7 +100,8 @@ fn has_no_holes(sim: &mut Sim, lineage: &Lineage) {
     }
 }
 
-/// A restore reaches as far as the claimer's listing. Not checked: listings from a cache, which can grow afterwards.
+/// Checks that a restore reaches the highest revision in the claiming node's listing. Not checked: listings from a
+/// cache, which can grow afterwards.
 fn leaves_nothing(sim: &mut Sim, lineage: &Lineage) {
     let (Some(source), Some(ended)) = (lineage.claim.source, lineage.history.last()) else { return };
     let claimer = sim.hosts.iter().find(|host| host.volume.node() == Some(lineage.claim.by));

@@ -10,7 +10,8 @@ use e2d_core::lineage::{Lineage, LineageState};
 use e2d_core::quorum;
 use std::collections::BTreeMap;
 
-/// etcd starts on a host's disk.
+/// Checks that a starting etcd has the original, current data of its member ID, and that no reachable host uses that
+/// ID.
 pub fn starts(sim: &mut Sim, h: usize) {
     let Some(disk) = &sim.hosts[h].volume.data else { return };
     let (member, serial, length) = (disk.member, disk.serial, disk.log.len());
@@ -34,7 +35,7 @@ pub fn starts(sim: &mut Sim, h: usize) {
     }
 }
 
-/// A process decides to start etcd: nobody who has answered had heard more of this disk.
+/// Checks the decision to start etcd: no reply to the startup check may report a longer log than this disk has.
 pub fn decides(sim: &mut Sim, h: usize) {
     let (Some(process), Some(disk)) = (&sim.hosts[h].process, &sim.hosts[h].volume.data) else { return };
     let (member, length) = (disk.member, disk.log.len());
@@ -45,15 +46,15 @@ pub fn decides(sim: &mut Sim, h: usize) {
     }
 }
 
-/// Whether the disk was set back to before its etcd ran, and nothing is left that knows better: no other machine, and
-/// in the store no object, because somebody deleted it, or one that only says that this disk is to found what it founds.
+/// Returns whether a single node's rollback to before etcd's first start is undetectable. There is no peer, and the
+/// lineage object is either deleted or still in the `forming` state.
 fn is_forgotten(sim: &Sim, h: usize) -> bool {
     let forms = |lineage: &Lineage| lineage.state == LineageState::Forming;
     sim.hosts[h].volume.set_back && sim.setup.hosts == 1 && sim.store(h).lineage().is_none_or(forms)
 }
 
-/// Whether a majority of the others could have answered that this disk had more: nobody can know what
-/// no answering peer remembers.
+/// Returns whether a majority of reachable peers remember a longer log for this node. A rollback is detectable only if
+/// a peer that replies remembers it.
 fn is_remembered(sim: &Sim, h: usize, length: usize) -> bool {
     let Some(node) = sim.hosts[h].volume.node() else { return false };
     let remembers = |other: &usize| {
@@ -64,8 +65,8 @@ fn is_remembered(sim: &Sim, h: usize, length: usize) -> bool {
     (0..sim.hosts.len()).filter(remembers).count() >= quorum::majority(super::resized::size(sim))
 }
 
-/// Notes how far each running member has come: a log may be cut by a leader, then less is right. And
-/// looks for two of one name.
+/// Records each running member's applied index, and checks that no member ID runs on two hosts. It does not record the
+/// log length, because a leader may legitimately truncate a log.
 pub fn check(sim: &mut Sim) {
     let mut speakers: BTreeMap<MemberId, usize> = BTreeMap::new();
     let mut twins = None;

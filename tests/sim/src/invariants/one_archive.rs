@@ -4,7 +4,7 @@
 
 use crate::sim::Sim;
 
-/// etcd starts on a host's disk.
+/// Checks an initial member's data at its first start.
 pub fn starts(sim: &mut Sim, h: usize) {
     let Some(disk) = sim.hosts[h].volume.data.as_ref().filter(|disk| !disk.joins && disk.log.is_empty()) else {
         return;

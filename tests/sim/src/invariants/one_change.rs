@@ -9,7 +9,7 @@ use crate::raft::Op;
 use crate::sim::Sim;
 use e2d_core::id::MemberId;
 
-/// A change is about to be appended.
+/// Checks a membership change before the leader appends it.
 pub fn proposed(sim: &mut Sim, leader: usize, op: &Op) {
     let Some(disk) = &sim.hosts[leader].volume.data else { return };
     let pending = disk.pending_changes().next().cloned();

@@ -8,7 +8,7 @@ use e2d_core::id::ClusterId;
 use e2d_core::observe::Gate;
 use std::collections::BTreeSet;
 
-/// The clusters that serve clients now.
+/// Returns the clusters that currently serve clients.
 #[must_use]
 pub fn serving(sim: &Sim) -> BTreeSet<ClusterId> {
     let serves = |h: &usize| {
@@ -19,7 +19,6 @@ pub fn serving(sim: &Sim) -> BTreeSet<ClusterId> {
     (0..sim.hosts.len()).filter(serves).filter_map(cluster).collect()
 }
 
-/// Checks it.
 pub fn check(sim: &mut Sim) {
     let clusters = serving(sim);
     if clusters.len() > 1 {

@@ -5,7 +5,7 @@
 
 use crate::sim::Sim;
 
-/// Archives of a store were deleted.
+/// Checks that pruning has kept the snapshots that a restore needs.
 pub fn pruned(sim: &mut Sim, store: usize) {
     let store = &sim.stores[store];
     let Some(lineage) = store.lineage() else { return };

@@ -11,10 +11,10 @@ use e2d_core::layout::Layout;
 use e2d_core::lineage::Lineage;
 use std::collections::BTreeSet;
 
-/// What operators have requested.
+/// Tracks the cluster sizes and drains that operators have requested.
 #[derive(Clone, Debug, Default)]
 pub struct Layouts {
-    /// The nonces of their writes.
+    /// The nonces of the lineage writes that made the requests.
     pub requests: BTreeSet<Nonce>,
     /// The last stored layout.
     stored: Layout,

@@ -5,7 +5,6 @@
 use crate::sim::Sim;
 use e2d_core::observe::Gate;
 
-/// Checks it.
 pub fn check(sim: &mut Sim) {
     let mut seen = sim.ledger.revision;
     let mut back = None;

@@ -1,18 +1,18 @@
 //! S6: data is only ever quarantined, and only after the node retired its ID or if it never served.
 //!
-//! Checked against the disk when an action takes effect. Not checked: why the ID was retired (see `below_quorum`), and
-//! quarantine expiry.
+//! Checked against the disk when an action takes effect. Not checked: why the ID was retired (see S4), and quarantine
+//! expiry.
 
 use crate::sim::Sim;
 use e2d_core::memory::Phase;
 
-/// Data on a disk before an act.
+/// The etcd data that was on a disk before an action.
 pub struct Held {
     serial: u64,
     is_free: bool,
 }
 
-/// What a host's disk holds.
+/// Captures a host's etcd data before an action takes effect.
 #[must_use]
 pub fn held(sim: &Sim, h: usize) -> Option<Held> {
     let volume = &sim.hosts[h].volume;
@@ -21,7 +21,7 @@ pub fn held(sim: &Sim, h: usize) -> Option<Held> {
     volume.data.as_ref().map(|data| Held { serial: data.serial, is_free })
 }
 
-/// An act took effect on a host that held this.
+/// Checks that an action either kept the host's data, or quarantined it when that was allowed.
 pub fn acted(sim: &mut Sim, h: usize, held: Option<Held>) {
     let (Some(Held { serial, is_free }), volume) = (held, &sim.hosts[h].volume) else { return };
     if volume.data.as_ref().is_some_and(|data| data.serial == serial) {

@@ -10,7 +10,7 @@ use crate::sim::Sim;
 use e2d_core::id::ClusterId;
 use std::collections::BTreeMap;
 
-/// Compares the members that run.
+/// Compares the keyspaces of running members that have applied the same log.
 pub fn check(sim: &mut Sim) {
     let mut seen: BTreeMap<(ClusterId, usize, u64), (&Disk, u32)> = BTreeMap::new();
     let mut broken = None;

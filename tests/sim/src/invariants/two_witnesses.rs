@@ -8,7 +8,7 @@ use crate::sim::Sim;
 use e2d_core::id::MemberId;
 use e2d_core::memory::Phase;
 
-/// A leader is about to remove a member: was it really dead?
+/// Checks that a member which the leader removes is unhealthy by both Raft and gossip.
 pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     if sim.ledger.diverged.contains(&member) || super::resized::may_remove(sim, h, leader, member) {
         return;
@@ -22,7 +22,7 @@ pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     if heard && speaks && sim.hosts[leader].etcd.is_some() {
         sim.breach("S12", &format!("host{h} removes member {member}, which is reachable by raft"));
     }
-    // A learner has no vote: whether it gets one is for S10.
+    // The gossip check applies only to voters. S10 covers learners.
     let votes = sim.hosts[leader].volume.data.as_ref().is_some_and(|disk| disk.applied.votes(member));
     let healthy = (0..sim.hosts.len()).find(|&other| {
         let (host, talks) = (&sim.hosts[other], sim.gossips(h, other) && sim.is_settled(h, other));
@@ -36,7 +36,7 @@ pub fn removes(sim: &mut Sim, h: usize, leader: usize, member: MemberId) {
     }
 }
 
-/// Whether e2d has run there for long enough to be known to all.
+/// Returns whether the host's e2d has run for long enough that all peers know it.
 fn has_been_up(sim: &Sim, h: usize) -> bool {
     let process = sim.hosts[h].process.as_ref();
     process.is_some_and(|process| process.world.now.since(process.world.listening_since).as_secs() >= 5)

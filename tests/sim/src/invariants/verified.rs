@@ -6,7 +6,7 @@ use crate::sim::Sim;
 use crate::store::Archive;
 use e2d_core::id::ArchiveId;
 
-/// An archive was restored.
+/// Checks the snapshot that a host has just restored.
 pub fn restored(sim: &mut Sim, h: usize, id: ArchiveId) {
     let sound = sim.store(h).archive(id).is_some_and(|archive| {
         let intact = !archive.damaged && archive.keys == archive.whole;

@@ -13,7 +13,7 @@ use e2d_core::time::Moment;
 use rand::RngExt;
 
 impl Mutant {
-    /// What is written when a lineage should be.
+    /// Returns the lineage object that this mutant writes in place of `lineage`.
     #[must_use]
     pub fn claim(self, sim: &Sim, h: usize, lineage: &Lineage) -> Lineage {
         let mut lineage = lineage.clone();
@@ -31,7 +31,7 @@ impl Mutant {
     }
 }
 
-/// Notes whom a removal means, by the name that it will go by.
+/// Records the peer URL of a removal's target, by which the mutant later selects the member.
 pub fn note_target(sim: &mut Sim, h: usize, action: &Action) {
     let Action::Remove(evidence) = action else { return };
     let member = evidence.subject().member;
@@ -42,7 +42,7 @@ pub fn note_target(sim: &mut Sim, h: usize, action: &Action) {
     }
 }
 
-/// The pointer is there, and half of what it points to is not, for ever if nobody is left to write it.
+/// Lists a snapshot as verified while only half of it is written. It stays incomplete if its writer dies.
 pub fn write_later(sim: &mut Sim, store: usize, id: ArchiveId) {
     let half = |keys: &Keys| keys.writes.clone().into_iter().take(keys.writes.len() / 2).collect();
     if let Some(archive) = sim.stores[store].archives.iter_mut().find(|archive| archive.seen.id == id) {
@@ -51,14 +51,14 @@ pub fn write_later(sim: &mut Sim, store: usize, id: ArchiveId) {
     }
 }
 
-/// The rest of it is written.
+/// Writes the rest of a partial snapshot.
 pub fn write_rest(sim: &mut Sim, store: usize, id: ArchiveId) {
     if let Some(archive) = sim.stores[store].archives.iter_mut().find(|archive| archive.seen.id == id) {
         archive.keys = archive.whole.clone();
     }
 }
 
-/// A look that takes everything in the store for what it should be.
+/// Returns a copy of the store in which corrupt snapshots appear intact.
 #[must_use]
 pub fn blind(store: &Store) -> Store {
     let mut store = store.clone();
@@ -66,7 +66,7 @@ pub fn blind(store: &Store) -> Store {
     store
 }
 
-/// The data goes before there is anything in its place.
+/// Deletes a node's data when it starts a new epoch, before any replacement exists.
 pub fn delete_first(sim: &mut Sim, h: usize, state: &State) {
     let volume = &mut sim.hosts[h].volume;
     let stays = |disk: &&Disk| state.place.is_some_and(|place| place.cluster == disk.cluster);
@@ -75,17 +75,17 @@ pub fn delete_first(sim: &mut Sim, h: usize, state: &State) {
     }
 }
 
-/// What is older than that goes, whatever is left.
+/// Deletes all snapshots older than 20 s, even if none remains.
 pub fn prune_by_age(store: &mut Store, now: Moment) {
     store.archives.retain(|archive| now.since(archive.kept).as_secs() < 20);
 }
 
-/// Each member marks its own store, at its own moment.
+/// Simulates each member writing the restore marker locally, which gives each a different revision.
 pub fn edit_in_place(sim: &mut Sim, keys: &mut Keys) {
     keys.revision = Revision(keys.revision.0 + sim.rng.random_range(1..4));
 }
 
-/// A restore that died half-way leaves what it had.
+/// Leaves a data directory with half of the writes, as an interrupted restore would.
 pub fn leave_half(sim: &mut Sim, h: usize) {
     let lineage = sim.store(h).lineage().cloned();
     let volume = &sim.hosts[h].volume;
@@ -104,7 +104,7 @@ pub fn leave_half(sim: &mut Sim, h: usize) {
     sim.hosts[h].volume.data = Some(Box::new(Disk { claim: place.claim, ..disk }));
 }
 
-/// The member list knows this address, so it is that member, whatever the disk holds.
+/// Wipes etcd's log but keeps the node and member IDs, as if the address alone identified the member.
 #[must_use]
 pub fn data_alone(sim: &mut Sim, kept: Volume) -> Volume {
     let Some(data) = &kept.data else { return kept };

@@ -9,7 +9,7 @@ use e2d_core::observe::{DataDir, Seen, StoreView, World};
 use e2d_core::word::Word;
 use std::collections::BTreeMap;
 
-/// What a bug remembers.
+/// The state that a mutant keeps between plans.
 #[derive(Clone, Debug, Default)]
 pub struct Memo {
     first: BTreeMap<NodeId, Word>,
@@ -21,19 +21,19 @@ pub struct Memo {
 }
 
 impl Memo {
-    /// A node told its word.
+    /// Records the first state that each node gossiped.
     pub fn heard(&mut self, node: NodeId, word: &Word) {
         self.first.entry(node).or_insert_with(|| word.clone());
     }
 
-    /// A lineage was written, or taken for written.
+    /// Records a lineage write that succeeded, or was treated as successful.
     pub fn wrote(&mut self, lineage: &Lineage) {
         self.wrote = Some(lineage.clone());
     }
 }
 
 impl Mutant {
-    /// What a node that has this bug believes.
+    /// Returns the falsified `World` that a node with this mutant plans from.
     #[must_use]
     pub fn lie(self, world: &World, memo: &mut Memo) -> World {
         let mut world = world.clone();
@@ -114,7 +114,7 @@ impl Mutant {
         world
     }
 
-    /// What a node that has this bug says.
+    /// Returns the node state that a node with this mutant gossips.
     #[must_use]
     pub fn word(self, word: Word, memo: &mut Memo) -> Word {
         if self != Self::StatusSticks {
@@ -127,7 +127,7 @@ impl Mutant {
     }
 }
 
-/// Whoever is not seen is as good as if this disk had been it.
+/// Lists unreachable members as this disk's former node IDs, which is proof that their data is lost.
 fn bury_the_silent(world: &mut World) {
     let alive: Vec<NodeId> = world.visible().map(|(node, _)| node).collect();
     let recorded = world.lineage().map(|lineage| lineage.members.clone()).unwrap_or_default();
@@ -146,7 +146,7 @@ fn forget_machines(world: &mut World) {
     world.me.machine = machine;
 }
 
-/// The record is always as wide as the cluster.
+/// Makes the stored member list appear to match etcd's current one.
 fn widen_record(world: &mut World) {
     let members = world.members().map(|members| e2d_core::plan::record::of(world, members));
     if let (Some(members), Some(lineage)) = (members, &mut world.recall.lineage) {
@@ -154,7 +154,7 @@ fn widen_record(world: &mut World) {
     }
 }
 
-/// What was written is in the store, whatever the store says.
+/// Makes the last lineage write appear in the store, whatever the store returned.
 fn believe(world: &mut World, memo: &Memo) {
     let Some(wrote) = &memo.wrote else { return };
     let seen = world.recall.lineage.as_ref().map_or(0, |lineage| lineage.seq);
@@ -169,7 +169,7 @@ fn believe(world: &mut World, memo: &Memo) {
     seen.value.lineage = Some((wrote.clone(), version.unwrap_or(e2d_core::observe::Version(String::new()))));
 }
 
-/// A proposal of an earlier round is followed like any other.
+/// Makes the node accept a bootstrap proposal of an earlier round.
 fn fall_back(world: &mut World) {
     let (Some(me), Some(last)) = (world.node(), world.state.vows.last().cloned()) else { return };
     let earlier = world.words().find_map(|(node, word)| {
@@ -182,7 +182,7 @@ fn fall_back(world: &mut World) {
     words.for_each(|word| (word.vow, word.bound) = (word.vow.clone().filter(|vow| *vow == earlier), vec![]));
 }
 
-/// Earlier vows were to whomever the next one is to.
+/// Rewrites the node's earlier bootstrap votes to name the same initial members as the next proposal.
 fn part_vows(world: &mut World) {
     let me = world.node();
     let next = world.words().filter_map(|(_, word)| word.vow.clone()).max_by_key(|vow| vow.round);
@@ -193,7 +193,7 @@ fn part_vows(world: &mut World) {
     }
 }
 
-/// Nobody runs, so the cluster is new.
+/// Makes all disks appear empty when no member is running, which triggers a restore.
 fn restart_restores(world: &mut World) {
     let somebody = world.words().any(|(_, word)| word.progress.is_some_and(|progress| progress.serves));
     if somebody || world.runs().is_some() || world.state.phase != Phase::Member {
@@ -212,7 +212,7 @@ fn restart_restores(world: &mut World) {
     }
 }
 
-/// A start that does not succeed at once is the data's fault, and others surely have it.
+/// Fakes a reply that the member was removed from a serving cluster, if its startup check takes 3 s or longer.
 fn self_destruct(world: &mut World) {
     let waits = world.runs().is_none();
     let Some(interview) = world.interview.as_mut().filter(|_| waits) else { return };
@@ -224,10 +224,10 @@ fn self_destruct(world: &mut World) {
     }
 }
 
-/// Every member leads, for all that it knows when it thinks of backups, and the newest epoch is its own.
+/// Makes every member write backups as if it were the leader, and see the latest epoch as its own.
 fn any_writer(world: &mut World) {
     if !world.leads() {
-        // Who changes the members is another matter.
+        // Hide the member list, so that a follower does not also change the membership.
         world.etcd.members = None;
     }
     lead(world);
@@ -248,7 +248,7 @@ fn lead(world: &mut World) {
     }
 }
 
-/// Whoever was a member and is not there is waited for.
+/// Discards all replies to the startup check until every known member has replied.
 fn every_member(world: &mut World) {
     let Some(interview) = &mut world.interview else { return };
     let all = world.recall.members.iter().filter_map(|member| member.node);
@@ -259,7 +259,7 @@ fn every_member(world: &mut World) {
     }
 }
 
-/// Each change of who is there clears the list of those who are not, for as long as they are not.
+/// Whenever the number of visible peers changes, stops timing the members that are down, for as long as they stay down.
 fn forget_suspects(world: &mut World, memo: &mut Memo) {
     let (alive, now) = (world.visible().count(), world.now);
     let seen = memo.seen.replace(alive).unwrap_or(alive);
@@ -269,12 +269,12 @@ fn forget_suspects(world: &mut World, memo: &mut Memo) {
         memo.forgotten.clone_from(&absent);
     }
     if absent.iter().any(|node| memo.forgotten.contains(node)) {
-        // Nobody counts how long they have been silent.
+        // Restart the observation period, so that the failure timeout never expires.
         world.listening_since = now;
     }
 }
 
-/// What gossip does not reach, etcd does not hear either.
+/// Makes etcd appear to have lost contact with each member that gossip cannot reach.
 fn deafen_etcd(world: &mut World) {
     let listed = world.members().map(<[_]>::to_vec).unwrap_or_default();
     for member in listed {
@@ -285,7 +285,7 @@ fn deafen_etcd(world: &mut World) {
     }
 }
 
-/// What etcd does not hear, gossip does not reach either.
+/// Makes gossip appear to have lost contact with each member that etcd cannot reach.
 fn deafen_gossip(world: &mut World) {
     let listed = world.members().map(<[_]>::to_vec).unwrap_or_default();
     for member in listed {

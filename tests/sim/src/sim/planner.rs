@@ -10,7 +10,7 @@ use rand::Rng;
 use std::time::Duration;
 
 impl Sim {
-    /// Lets a process plan shortly, once for all that happens meanwhile.
+    /// Queues a planner run in 2 ms, unless one is already queued.
     pub fn plan_soon(&mut self, h: usize) {
         let Some(process) = &mut self.hosts[h].process else { return };
         if !process.planned {
@@ -76,7 +76,7 @@ impl Sim {
         waits
     }
 
-    /// Tells what is new of the word, and of the lineage copy.
+    /// Gossips the node state and the lineage copy, each only if it has changed.
     fn tell(&mut self, h: usize, word: Word) {
         let Some(process) = &mut self.hosts[h].process else { return };
         let Some(gossip) = &mut process.gossip else { return };

@@ -17,7 +17,7 @@ use std::time::Duration;
 const HOUR: Duration = Duration::from_hours(1);
 
 impl Sim {
-    /// Power comes, and e2d is started.
+    /// Powers a host on and starts e2d.
     pub fn boot(&mut self, h: usize) {
         if self.hosts[h].gone || self.hosts[h].is_terminated {
             return;
@@ -28,7 +28,6 @@ impl Sim {
         self.start_e2d(h);
     }
 
-    /// The machine loses power.
     pub fn power_off(&mut self, h: usize) {
         let now = self.queue.now();
         let host = &mut self.hosts[h];
@@ -37,12 +36,12 @@ impl Sim {
         host.waiting.clear();
     }
 
-    /// All processes of a machine stop without knowing it.
+    /// Suspends all processes of a host, as SIGSTOP would.
     pub fn freeze(&mut self, h: usize) {
         (self.hosts[h].frozen, self.hosts[h].changed) = (self.hosts[h].up, self.queue.now());
     }
 
-    /// They go on: what had arrived meanwhile is read first.
+    /// Resumes a frozen host. Packets that arrived during the freeze are delivered before other events.
     pub fn thaw(&mut self, h: usize) {
         if !std::mem::take(&mut self.hosts[h].frozen) {
             return;
@@ -53,13 +52,13 @@ impl Sim {
         for event in packets.into_iter().chain(others) {
             self.queue.after(Duration::ZERO, event);
         }
-        // Whatever it believed, nobody has answered it for a while.
+        // etcd has heard nothing during the freeze, so a leader must confirm its quorum again.
         if let Some(etcd) = &mut self.hosts[h].etcd {
             etcd.server.quiet += 1;
         }
     }
 
-    /// e2d is started, and finds its etcd running if there is one.
+    /// Starts e2d, which adopts the host's etcd if that is running.
     pub fn start_e2d(&mut self, h: usize) {
         let host = &self.hosts[h];
         if !host.up || host.process.is_some() || host.refused.is_some() {
@@ -123,12 +122,12 @@ impl Sim {
         self.wind_up(h);
     }
 
-    /// e2d dies; its etcd lives on.
+    /// Kills e2d, and leaves its etcd running.
     pub fn kill_e2d(&mut self, h: usize) {
         self.hosts[h].process = None;
     }
 
-    /// etcd ends: the shell sees it at its next look.
+    /// Terminates a host's etcd. e2d notices at its next observation.
     pub fn end_etcd(&mut self, h: usize, cause: observe::ExitCause) {
         let now = self.queue.now();
         let host = &mut self.hosts[h];
@@ -137,7 +136,7 @@ impl Sim {
         }
     }
 
-    /// Tells e2d whether an operator holds its acts.
+    /// Passes the host's hold state to its e2d.
     pub fn hold(&mut self, h: usize) {
         let host = &mut self.hosts[h];
         let hold = host.held.then(|| Hold { reason: "maintenance".into(), remaining: Duration::from_mins(1) });
@@ -146,7 +145,7 @@ impl Sim {
         }
     }
 
-    /// The process has learned who it is: it may speak.
+    /// Starts the gossip engine, if the process has a node ID.
     pub fn join_gossip(&mut self, h: usize) {
         let seeds: Vec<SocketAddr> = self.hosts.iter().map(|host| host.addr).collect();
         let (now, seed, addr) = (self.queue.now(), self.rng.next_u64(), self.hosts[h].addr);
@@ -160,7 +159,8 @@ impl Sim {
         self.feed(h, Input::Seeds(seeds));
     }
 
-    /// Sets the process's clockwork going, anew if it took another boot id.
+    /// Starts a process's periodic gossip, observation and store events. They must be started again after its boot ID
+    /// changes.
     pub fn wind_up(&mut self, h: usize) {
         let Some(process) = &mut self.hosts[h].process else { return };
         process.looks += 1;
@@ -171,7 +171,7 @@ impl Sim {
         self.queue.after(Duration::ZERO, Event::Look(h, boot, looks));
     }
 
-    /// A cluster of plain etcd runs on the first N machines before e2d comes.
+    /// Gives the first `size` hosts the data of a plain etcd cluster that predates e2d.
     pub(super) fn install_plain_etcd(&mut self) {
         let ids: Vec<_> = (0..self.setup.size).map(|_| e2d_core::id::MemberId(self.rng.next_u64())).collect();
         let seat = |(h, id): (usize, &e2d_core::id::MemberId)| {

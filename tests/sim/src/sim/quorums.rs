@@ -9,7 +9,7 @@ use rand::RngExt;
 use std::collections::BTreeMap;
 
 impl Sim {
-    /// What a linearizable read through this host's etcd sees, if it works.
+    /// Returns the state that a linearizable read through this host's etcd sees, or `None` if the read would fail.
     #[must_use]
     pub fn serving(&self, h: usize) -> Option<&raft::Applied> {
         let host = &self.hosts[h];
@@ -21,15 +21,15 @@ impl Sim {
         self.hosts[leader].volume.data.as_ref().map(|disk| &disk.applied)
     }
 
-    /// The host of the leader that this host's etcd can reach, and that has a quorum.
+    /// Returns the host of a leader with quorum that this host's etcd can reach.
     #[must_use]
     pub fn leader_for(&self, h: usize) -> Option<usize> {
         let cluster = self.hosts[h].volume.data.as_ref()?.cluster;
         self.leaders(cluster).filter(|(l, _)| self.rafts(h, *l)).max_by_key(|(_, disk)| disk.term).map(|(l, _)| l)
     }
 
-    /// The members of a cluster that lead it with a quorum. A leader answers reads only when it has
-    /// committed in its own term (raft, read index).
+    /// Returns the leaders of a cluster that have quorum and have committed an entry in their own term, which Raft's
+    /// `ReadIndex` requires before serving reads.
     pub fn leaders(&self, cluster: ClusterId) -> impl Iterator<Item = (usize, &raft::Disk)> {
         self.hosts.iter().enumerate().filter_map(move |(l, host)| {
             let disk = host.volume.data.as_deref().filter(|disk| disk.cluster == cluster && host.runs())?;
@@ -62,7 +62,7 @@ impl Sim {
         crate::client::acknowledge(self);
     }
 
-    /// A member publishes its name through the log when it first runs, or runs under another name.
+    /// Publishes a member's name through the Raft log when it first runs, or runs under a new name.
     fn publish_name(&mut self, h: usize) {
         let host = &self.hosts[h];
         let (true, Some(etcd), Some(disk)) = (host.runs(), &host.etcd, &host.volume.data) else { return };
@@ -79,7 +79,7 @@ impl Sim {
         }
     }
 
-    /// A disk that was set back and has all that its leader has is as good as any.
+    /// Stops treating a disk as rolled back once its log matches the leader's.
     fn catch_up(&mut self, h: usize) {
         if !self.hosts[h].volume.set_back || self.hosts[h].etcd.is_none() {
             return;
@@ -91,7 +91,7 @@ impl Sim {
         }
     }
 
-    /// etcd is started on what the disk holds.
+    /// Starts etcd on the host's data.
     pub fn start_etcd(&mut self, h: usize, name: String, gate: Gate) {
         let patience = self.rng.random_range(10..20);
         let since = self.queue.now();

@@ -6,7 +6,7 @@ use e2d_core::id::{BootId, ClusterId};
 use rand::RngExt;
 use std::time::Duration;
 
-/// How long changes are gathered.
+/// How long changes are batched into one delta.
 pub const EVERY: Duration = Duration::from_secs(1);
 
 impl Sim {
@@ -34,7 +34,7 @@ impl Sim {
         self.has_recorded(h, cluster, after);
     }
 
-    /// Whoever stops looks into the database that its etcd has left.
+    /// Writes the last delta of a stopping member from its etcd's database.
     pub fn record_rest(&mut self, h: usize) {
         let world = self.hosts[h].process.as_ref().map(|process| &process.world).filter(|world| world.stopping);
         let Some(recording) = world.and_then(e2d_core::plan::changes::rest) else { return };
@@ -45,7 +45,7 @@ impl Sim {
         }
     }
 
-    /// What a host's etcd has applied beyond something, if the store can be told.
+    /// Returns the host's keyspace if it is newer than `before` and the host can reach the store.
     fn newer(&self, h: usize, before: &Keys) -> Option<Keys> {
         let host = &self.hosts[h];
         let keys = &host.volume.data.as_ref().filter(|_| host.access.answers())?.applied.keys;

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// How long one round of questions goes on before it is begun anew.
+/// How long a round of startup check requests lasts before all peers are asked again.
 const ROUND: Duration = Duration::from_secs(2);
 
 impl Sim {
@@ -33,7 +33,7 @@ impl Sim {
         self.queue.after(delay, Event::Looked(h, boot, count, Box::new(look)));
     }
 
-    /// Has a process look at the store now.
+    /// Starts a store poll immediately, superseding any pending one.
     pub fn look_again(&mut self, h: usize) {
         if let Some(process) = &mut self.hosts[h].process {
             process.looks += 1;
@@ -110,8 +110,7 @@ impl Sim {
         self.plan_soon(h);
     }
 
-    /// Puts the questions of an interview under way to all who may be members, round after round: in each,
-    /// until they have answered.
+    /// Sends the current startup check to every possible member that has not replied in this round.
     pub(crate) fn ask(&mut self, h: usize) {
         let now = self.queue.now();
         let Some(process) = &mut self.hosts[h].process else { return };
@@ -139,7 +138,7 @@ impl Sim {
         }
     }
 
-    /// An etcd that learned that it was removed ends; and whatever ended, the process learns it.
+    /// Exits an etcd that has learned of its removal, and reports any etcd exit to e2d.
     fn note_exit(&mut self, h: usize) {
         if self.hosts[h].etcd.as_ref().is_some_and(|etcd| etcd.server.removed) {
             self.note(|| format!("host{h} etcd exits: the member was removed"));
@@ -152,7 +151,7 @@ impl Sim {
             let at = process.world.now;
             let cause = host.exit.take().unwrap_or(ExitCause::Failed("killed".into()));
             if stays_down && cause == ExitCause::Removed {
-                // The old program's way: success, exit code 0, and nobody starts it again.
+                // As in Go e2d, the process exits with code 0, so nothing restarts it.
                 host.refused = Some("done".into());
                 return self.kill_e2d(h);
             }

@@ -15,10 +15,10 @@ use e2d_gossip::{Input, Peer, Send, State, Via};
 use rand::RngExt;
 use std::time::Duration;
 
-/// How many packets wait for a frozen process: what a socket buffer holds.
+/// How many packets a frozen host's socket buffer holds.
 const SOCKET_BUFFER: usize = 256;
 
-/// A packet on its way.
+/// A gossip packet in flight.
 #[derive(Debug)]
 pub struct Packet {
     from: usize,
@@ -27,7 +27,7 @@ pub struct Packet {
 }
 
 impl Sim {
-    /// Gives one input to a process's gossip, and does what it wants done.
+    /// Passes one input to a process's gossip engine, and handles the resulting packets, events and timer.
     pub fn feed(&mut self, h: usize, input: Input) {
         let now = self.queue.now();
         let Some(process) = &mut self.hosts[h].process else { return };
@@ -53,7 +53,7 @@ impl Sim {
         }
     }
 
-    /// A tick is due, unless an earlier one served.
+    /// Ticks the gossip engine, unless an earlier tick has made this one unnecessary.
     pub(super) fn wake(&mut self, h: usize) {
         let now = self.queue.now();
         let Some(process) = &mut self.hosts[h].process else { return };
@@ -63,7 +63,7 @@ impl Sim {
         }
     }
 
-    /// What the peers are, as of now: a plan rests on when each was last heard.
+    /// Refreshes the peer list before planning, because the planner depends on when each peer was last heard.
     pub(super) fn meet_peers(&mut self, h: usize) {
         if let Some(process) = &mut self.hosts[h].process {
             meet(process);
@@ -80,7 +80,7 @@ impl Sim {
         let both = self.network.carries_gossip(from, to) && self.network.carries_gossip(to, from);
         let (carried, trips) = match send.via {
             Via::Datagram => (self.network.carries_gossip(from, to) && !lost, 1),
-            // Opening it takes a trip there and back, and what is lost is sent again.
+            // Opening a stream takes a round trip, and lost packets are retransmitted.
             Via::Stream if lost => (both, 30),
             Via::Stream => (both, 3),
         };
@@ -123,7 +123,7 @@ impl Sim {
                     self.plan_soon(h);
                 }
             }
-            // Told once, and true for as long as this process speaks.
+            // The engine reports a clone only once, so the process remembers it for its lifetime.
             e2d_gossip::Event::Cloned { one, other } => {
                 let Some(process) = &mut self.hosts[h].process else { return };
                 let clone = [one, other].into_iter().find(|peer| peer.boot != process.boot);
@@ -137,8 +137,8 @@ impl Sim {
         }
     }
 
-    /// Answers a question about a disk: what it says is durable before it is known. While the same file
-    /// is being written for another reason it says nothing, and is asked again.
+    /// Answers a peer's startup check, persisting the `seen` file before it replies. While an action may be writing
+    /// that file, it does not reply, and the peer asks again.
     fn testify(&mut self, h: usize, from: Peer, id: u64, body: &[u8]) {
         let Ok(question) = serde_json::from_slice::<Question>(body) else { return };
         let Some(process) = &mut self.hosts[h].process else { return };
@@ -158,7 +158,7 @@ impl Sim {
     }
 }
 
-/// Passes on who is there. Says whether that is news.
+/// Copies the gossip engine's peer list into the `World`. Returns whether it changed.
 fn meet(process: &mut Process) -> bool {
     let Process { world, gossip: Some(gossip), .. } = process else { return false };
     let peers = gossip.peers();
@@ -181,7 +181,8 @@ fn meet(process: &mut Process) -> bool {
     changed
 }
 
-/// Passes on what the peers said. Says whether that is news to act on: how far an etcd has come is not.
+/// Copies the peers' new gossip items into the `World`. Returns whether the planner must run, which etcd's progress
+/// alone does not require.
 fn hear(process: &mut Process) -> bool {
     let Process { world, gossip: Some(gossip), memo, hashing, .. } = process else { return false };
     let peers: Vec<Peer> =
@@ -209,7 +210,7 @@ fn news<T>(gossip: &mut Gossip, peer: Peer, topic: u8, decode: impl Fn(&[u8]) ->
     gossip.news(peer, topic).and_then(|body| decode(&body))
 }
 
-/// Whether two words of a node differ in nothing but how far its etcd has come.
+/// Returns whether two node states are equal, apart from how far etcd has progressed.
 fn says_the_same(a: &Word, b: &Word) -> bool {
     let stands = |word: &Word| word.progress.map(|progress| (progress.leads, progress.serves, progress.term));
     stands(a) == stands(b) && Word { progress: None, ..a.clone() } == Word { progress: None, ..b.clone() }
