@@ -5,7 +5,7 @@ use anyhow::Result;
 use e2d_testkit::Clock;
 
 impl Cluster {
-    /// Gives the e2d of every machine a clock that can be set.
+    /// Gives every machine's e2d an adjustable wall clock, from its next start.
     pub fn clocks(&mut self) -> Result<()> {
         for n in self.all() {
             let [preload, clock] = self.clock(n)?.environment().map(|(name, value)| format!("{name}={value}"));
@@ -14,7 +14,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Sets the clock of a machine's e2d this many seconds ahead, or back.
+    /// Sets the offset of a machine's e2d clock in seconds. A negative offset sets it back.
     pub fn set_clock(&self, n: u8, ahead: i64) -> Result<()> {
         self.clock(n)?.set(ahead)
     }

@@ -13,30 +13,29 @@ use std::process::{Command, ExitStatus};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-/// One machine.
+/// The processes and configuration of one test machine.
 #[derive(Debug)]
 pub(crate) struct Machine {
     pub(crate) e2d: Option<Process>,
     /// The daemon's binary, if it is not the one under test.
     binary: Option<Utf8PathBuf>,
-    /// Which etcd is installed.
+    /// The value of `--etcd-bin-dir`.
     pub(crate) etcd: Utf8PathBuf,
-    /// What `--data-dir` says.
     pub(crate) data_dir: Utf8PathBuf,
-    /// What `--snapshot-url` says.
+    /// The value of `--snapshot-url`.
     pub(crate) store: String,
-    /// What stands before a program on its command line.
+    /// A command prefix through which e2d is started, such as `setpriv` or `unshare`.
     pub(crate) wrap: Vec<String>,
-    /// The flags about keys.
+    /// The TLS flags, or `--insecure`.
     pub(crate) security: Vec<String>,
-    /// Flags of this machine alone.
+    /// Additional flags for this machine only.
     pub(crate) flags: Vec<String>,
 }
 
-/// A cluster of machines.
+/// A test cluster, with one network namespace per machine. Machines are numbered from 1.
 #[derive(Debug)]
 pub struct Cluster {
-    // The order of the fields is the order of their ends: the writer first, the network last.
+    // Fields are dropped in this order: the writer first, the network last.
     pub(crate) writer: Option<Writer>,
     pub(crate) machines: Vec<Machine>,
     line: Option<Proxy>,
@@ -49,13 +48,14 @@ pub struct Cluster {
     pub(crate) network: Arc<Network>,
 }
 
-/// An S3 server on the wire. The bucket is the story's folder `store`, so that what is in it is found there.
+/// Starts an S3 server on the network hub. Its bucket is the test's `store` directory, so tests can inspect objects as
+/// files.
 fn serve(scratch: &Scratch, network: &Network) -> Result<S3Server> {
     S3Server::versitygw(scratch, scratch.path(), Some(network.node(Network::HUB)))
 }
 
 impl Cluster {
-    /// `size` machines without power, with a shared store and this version of etcd.
+    /// Creates `size` powered-off machines with a shared store and this version of etcd.
     pub fn new(story: &str, version: EtcdVersion, size: u8) -> Result<Self> {
         Setup::new(story, size).version(version).build()
     }
@@ -113,18 +113,18 @@ impl Cluster {
         Ok(cluster)
     }
 
-    /// Every machine's number.
+    /// Returns the numbers of all machines, excluding spares.
     pub fn all(&self) -> impl Iterator<Item = u8> + use<> {
         1..=self.setup.size
     }
 
-    /// The network between the machines.
     #[must_use]
     pub fn network(&self) -> &Network {
         &self.network
     }
 
-    /// The story's own folder, with the store in `store` and each machine's disk in `n1`, `n2`, ...
+    /// Returns the test's scratch directory. The backup store is in `store`, and the machines' disks are in `n1`, `n2`
+    /// and so on.
     #[must_use]
     pub fn folder(&self) -> &Utf8Path {
         &self.folder
@@ -138,7 +138,7 @@ impl Cluster {
         &mut self.machines[usize::from(n) - 1]
     }
 
-    /// The e2d of a machine that is on.
+    /// Returns a machine's e2d process, or an error if the machine is off.
     pub fn e2d(&mut self, n: u8) -> Result<&mut Process> {
         self.machine_mut(n).e2d.as_mut().with_context(|| format!("n{n} is off"))
     }
@@ -147,19 +147,19 @@ impl Cluster {
         &self.machine(n).data_dir
     }
 
-    /// A machine's disk.
+    /// Returns a machine's data directory.
     #[must_use]
     pub fn disk(&self, n: u8) -> &Utf8Path {
         self.data_dir(n)
     }
 
-    /// Another version of etcd on one machine, from its next start.
+    /// Sets a machine's etcd version for its next start.
     pub fn install(&mut self, n: u8, version: EtcdVersion) -> Result<()> {
         self.machine_mut(n).etcd = Parts::locate()?.etcd(version)?;
         Ok(())
     }
 
-    /// Another folder to find etcd in, on one machine.
+    /// Sets a machine's `--etcd-bin-dir` for its next start.
     pub fn etcd_from(&mut self, n: u8, folder: &Utf8Path) {
         self.machine_mut(n).etcd = folder.to_owned();
     }
@@ -169,31 +169,31 @@ impl Cluster {
         self.machine_mut(n).binary = binary;
     }
 
-    /// Another store for all machines, from their next start.
+    /// Makes all machines use this directory as their backup store from their next start.
     pub fn store_at(&mut self, folder: &Utf8Path) {
         for machine in &mut self.machines {
             machine.store = format!("file://{folder}/");
         }
     }
 
-    /// A program that everything on one machine is started through, for example `setpriv`.
+    /// Sets the command prefix through which a machine's e2d is started, for example `setpriv`.
     pub fn wrap(&mut self, n: u8, wrap: &[&str]) {
         self.machine_mut(n).wrap = wrap.iter().map(|&word| word.to_owned()).collect();
     }
 
-    /// Flags for one machine alone, in place of those that were given before.
+    /// Replaces a machine's additional e2d flags.
     pub fn flags(&mut self, n: u8, flags: &[&str]) {
         self.machine_mut(n).flags = flags.iter().map(|&word| word.to_owned()).collect();
     }
 
-    /// Gives a machine an authority and certificates of its own, which nobody else trusts.
+    /// Gives a machine certificates from a separate CA, which no other machine trusts.
     pub fn other_keys(&mut self, n: u8) -> Result<()> {
         let other = Keys::make(&self.folder.join("pki-other"), &self.network, self.setup.size + self.setup.spares)?;
         self.machine_mut(n).security = other.flags(n);
         Ok(())
     }
 
-    /// A command on a machine.
+    /// Builds a command that runs in a machine's network namespace, through its wrapper.
     pub(crate) fn command(&self, n: u8, program: &Utf8Path) -> Command {
         let machine = self.machine(n);
         let node = self.network.node(n);
@@ -205,7 +205,7 @@ impl Cluster {
                 command
             }
         };
-        // The tests' own variables are none of e2d's.
+        // The test harness's `E2D_*` variables must not be read as e2d settings.
         for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {
             command.env_remove(name);
         }
@@ -218,24 +218,26 @@ impl Cluster {
         command
     }
 
-    /// Makes an object of a file that lies in the bucket: its server finds the entity tag beside the bytes.
+    /// Turns a file in the bucket's directory into an S3 object, by setting the extended attribute in which the server
+    /// keeps its `ETag`.
     pub fn tag(&self, object: &str) -> Result<()> {
         let path = self.folder.join(S3Server::BUCKET).join(object);
         Ok(rustix::fs::setxattr(path.as_str(), "user.etag", b"\"a-file\"", rustix::fs::XattrFlags::empty())?)
     }
 
-    /// The server of the bucket is gone: killed, and every connection with it.
+    /// Kills the S3 server, which drops all its connections.
     pub fn bucket_goes(&mut self) -> Result<()> {
         self.s3.as_mut().context("there is no bucket")?.process.kill()
     }
 
-    /// It is back, with all that it had.
+    /// Restarts the S3 server with its previous contents.
     pub fn bucket_returns(&mut self) -> Result<()> {
         self.s3 = Some(serve(self.scratch.as_ref().context("the story is over")?, &self.network)?);
         Ok(())
     }
 
-    /// What lies between the machines and their bucket, and can be spoilt, from their next start.
+    /// Returns the fault-injecting proxy in front of the S3 server, starting it on first use. Machines use it from
+    /// their next start.
     pub fn line(&mut self) -> Result<&Proxy> {
         let server = self.s3.as_ref().context("there is no bucket")?.address();
         let line = match self.line.take() {
@@ -245,7 +247,7 @@ impl Cluster {
         Ok(self.line.insert(line))
     }
 
-    /// Another server that has what is in the bucket now, and will have that for ever. It stands on a machine that nobody is told of.
+    /// Starts a second S3 server on spare machine `on`, with a frozen copy of the bucket's current contents.
     pub fn bucket_as_it_is(&self, on: u8) -> Result<S3Server> {
         let past = self.folder.join(format!("past{on}"));
         fs_err::create_dir(&past)?;
@@ -254,7 +256,7 @@ impl Cluster {
         S3Server::versitygw(scratch, &past, Some(self.network.node(on)))
     }
 
-    /// A command that sees the files that a machine's e2d sees.
+    /// Builds a command that runs in the mount namespace of a machine's e2d, so that it sees the same files.
     pub(crate) fn beside(&self, n: u8, program: &Utf8Path) -> Command {
         let node = self.network.node(n);
         match &self.machine(n).e2d {
@@ -274,7 +276,7 @@ impl Cluster {
         let machine = self.machine(n);
         let mut run = self.command(n, &machine.binary.clone().map_or_else(Parts::e2d, Ok)?);
         if !machine.etcd.join("etcdutl").is_file() {
-            // Debian's 3.4 has none, and a newer one restores for it.
+            // Debian's etcd 3.4 has no `etcdutl`, so restores use the one from a newer version.
             run.env("PATH", format!("{}:/usr/bin:/bin", Parts::locate()?.etcd(EtcdVersion::DEFAULT)?));
         }
         run.args(["run", "--log-format", "json", "--host", &address(n)])
@@ -294,7 +296,7 @@ impl Cluster {
         self.all().try_for_each(|n| self.start(n))
     }
 
-    /// Takes the power of a machine: e2d and etcd are gone at once.
+    /// Simulates a power loss by killing a machine's e2d and etcd. Fails if etcd was not running.
     pub fn power_off(&mut self, n: u8) -> Result<()> {
         if let Some(mut node) = self.machine_mut(n).e2d.take() {
             node.kill()?;
@@ -304,7 +306,7 @@ impl Cluster {
         self.kill_etcd(n)
     }
 
-    /// Takes the power of a machine whose etcd may not run.
+    /// Simulates a power loss on a machine whose etcd may or may not be running.
     pub fn unplug(&mut self, n: u8) -> Result<()> {
         drop(self.machine_mut(n).e2d.take());
         self.kill_etcd(n)
@@ -321,26 +323,26 @@ impl Cluster {
         })
     }
 
-    /// The process id of a machine's etcd.
+    /// Returns the PID of a machine's etcd, or an error unless exactly one is running.
     pub fn etcd_pid(&self, n: u8) -> Result<u32> {
         let pids = etcds(self.data_dir(n))?;
         ensure!(pids.len() == 1, "n{n} runs {} etcds", pids.len());
         Ok(pids[0])
     }
 
-    /// Takes the disk of a machine that is off.
+    /// Deletes the data directory of a machine that is off.
     pub fn wipe(&self, n: u8) -> Result<()> {
         Ok(fs_err::remove_dir_all(self.data_dir(n))?)
     }
 
-    /// Waits for a machine's e2d to end by itself.
+    /// Waits for a machine's e2d to exit.
     pub fn ends(&mut self, n: u8) -> Result<ExitStatus> {
         let status = self.e2d(n)?.wait(PATIENCE)?;
         self.machine_mut(n).e2d = None;
         Ok(status)
     }
 
-    /// Waits until this many machines' e2d have ended by themselves: which, with their exit codes.
+    /// Waits until at least `count` e2d processes have exited, and returns their machines and exit codes.
     pub fn some_end(&mut self, count: usize) -> Result<Vec<(u8, Option<i32>)>> {
         let ended = wait_for(PATIENCE, &format!("{count} nodes to end"), || -> Result<_> {
             let mut ended = Vec::new();
@@ -358,12 +360,12 @@ impl Cluster {
         Ok(ended)
     }
 
-    /// What a machine's e2d has logged, in all its runs.
+    /// Returns a machine's e2d log, across all its runs.
     pub fn log(&self, n: u8) -> Result<String> {
         Ok(fs_err::read_to_string(self.folder.join(format!("n{n}.log")))?)
     }
 
-    /// Stops every node in order, each so much later than the one before.
+    /// Stops every node gracefully, with a delay of `apart` between them.
     pub fn stop_all(&mut self, apart: Duration) -> Result<()> {
         for node in self.machines.iter_mut().filter_map(|machine| machine.e2d.as_mut()) {
             node.terminate()?;
@@ -376,26 +378,26 @@ impl Cluster {
         Ok(())
     }
 
-    /// Stops every node in order, and passes what was logged through the gate.
+    /// Ends a successful test: stops every node gracefully, and fails if the logs have problems that `gate` does not
+    /// allow.
     pub fn passed(mut self, gate: &LogGate) -> Result<()> {
         drop(self.writer.take());
         self.stop_all(Duration::ZERO)?;
-        // It writes below the folder for as long as it lives.
+        // The S3 server writes to the scratch directory for as long as it runs.
         drop(self.s3.take());
         self.scratch.take().context("the story is over")?.passed(gate)
     }
 }
 
-/// What a machine is called.
 pub(crate) fn name(n: u8) -> String {
     format!("n{n}.story.test")
 }
 
 impl Drop for Cluster {
-    /// Ends the etcds: they outlive their e2d on purpose.
+    /// Kills the etcd processes, which by design outlive their e2d.
     fn drop(&mut self) {
         for machine in &mut self.machines {
-            // Else it would start etcd again.
+            // Kill e2d first, or it would restart etcd.
             drop(machine.e2d.take());
             let _ = signal(&etcds(&machine.data_dir).unwrap_or_default(), "-9");
         }

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The folder of all writes of a story, in etcd's keyspace.
+/// The etcd key prefix of all test writes.
 pub(crate) const FOLDER: &str = "story/";
 
-/// Every acknowledgement of a story.
+/// The acknowledged writes of a test.
 #[derive(Debug, Default)]
 pub(crate) struct Diary {
     next: u32,
@@ -15,19 +15,18 @@ pub(crate) struct Diary {
 }
 
 impl Diary {
-    /// The number of the next write. Each is given once, whether it will be acknowledged or not.
+    /// Allocates the number of the next write. Numbers are never reused, even if the write is not acknowledged.
     pub(crate) fn begin(&mut self) -> u32 {
         self.next += 1;
         self.next
     }
 
-    /// The key of a write.
     pub(crate) fn key(write: u32) -> String {
         format!("{FOLDER}{write:06}")
     }
 
-    /// Notes an acknowledgement. Writes follow one another, so each has a revision above all before it
-    /// (S9), whichever server gave it (S1).
+    /// Records an acknowledgement. Writes are sequential, so each must have a higher revision than all earlier ones
+    /// (S9), whichever server handled it (S1).
     pub(crate) fn acknowledge(&mut self, write: u32, revision: i64) {
         if revision <= self.newest && self.went_back.is_none() {
             self.went_back = Some(format!("write {write} has revision {revision}, after {}", self.newest));
@@ -36,32 +35,32 @@ impl Diary {
         self.acked.insert(write, revision);
     }
 
-    /// The highest number that was acknowledged.
+    /// Returns the highest acknowledged write number.
     pub(crate) fn last(&self) -> u32 {
         self.acked.last_key_value().map_or(0, |(write, _)| *write)
     }
 
-    /// How many were acknowledged.
+    /// Returns the number of acknowledged writes.
     pub(crate) fn len(&self) -> usize {
         self.acked.len()
     }
 
-    /// The highest revision that a client has seen.
+    /// Returns the highest revision that a client has seen.
     pub(crate) fn newest(&self) -> i64 {
         self.newest
     }
 
-    /// Where a revision was not above all before it.
+    /// Describes the first write whose revision was not above all earlier ones.
     pub(crate) fn went_back(&self) -> Option<&str> {
         self.went_back.as_deref()
     }
 
-    /// Every acknowledged write that was not forgiven.
+    /// Returns the acknowledged writes that must still exist.
     pub(crate) fn acknowledged(&self) -> BTreeSet<u32> {
         self.acked.keys().copied().collect()
     }
 
-    /// Releases the promises about what was acknowledged until now, above this revision.
+    /// Allows the loss of the writes acknowledged so far whose revision is above `revision`.
     pub(crate) fn forgive_above(&mut self, revision: i64) {
         self.acked.retain(|_, acked| *acked <= revision);
     }

@@ -9,7 +9,7 @@ use std::os::unix::fs::{FileExt as _, PermissionsExt as _};
 use std::process::Command;
 
 impl Cluster {
-    /// Copies the disk of a machine that is off, and how it is set up, to another machine.
+    /// Copies a powered-off machine's disk, store URL and TLS flags to another machine.
     pub fn clone_machine(&mut self, from: u8, to: u8) -> Result<()> {
         copy(self.data_dir(from), self.data_dir(to))?;
         let (store, security) = (self.machine(from).store.clone(), self.machine(from).security.clone());
@@ -18,8 +18,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Damages the data of every archive in the store, and leaves its manifest and its check as they are.
-    /// How many there were.
+    /// Corrupts the data of every snapshot in the store, but not its manifest or verification record. Returns the
+    /// number of snapshots.
     pub fn damage_archives(&self) -> Result<usize> {
         let archives = files(&self.folder.join("store/archives"))?;
         let data: Vec<_> = archives.iter().filter(|path| path.extension() == Some("zst")).collect();
@@ -28,7 +28,7 @@ impl Cluster {
     }
 }
 
-/// Cuts a file to its first bytes.
+/// Truncates a file to `bytes` bytes.
 pub fn truncate(path: &Utf8Path, bytes: u64) -> Result<()> {
     Ok(std::fs::File::options().write(true).open(path)?.set_len(bytes)?)
 }
@@ -43,12 +43,11 @@ pub fn flip_a_byte(path: &Utf8Path) -> Result<()> {
     Ok(())
 }
 
-/// Sets the mode of a file or folder.
 pub fn mode(path: &Utf8Path, mode: u32) -> Result<()> {
     Ok(fs_err::set_permissions(path, Permissions::from_mode(mode))?)
 }
 
-/// Copies a folder with all that is in it, to a place that is not there yet.
+/// Copies a directory recursively. `to` must not exist yet.
 pub fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
     let status = Command::new("cp").args(["-a", from.as_str(), to.as_str()]).status()?;
     ensure!(status.success(), "cp -a {from} {to}: {status}");

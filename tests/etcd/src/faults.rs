@@ -8,19 +8,20 @@ use std::net::TcpStream;
 use std::time::Duration;
 
 impl Cluster {
-    /// Freezes a machine: e2d and etcd hold their sockets and locks, and do nothing.
+    /// Suspends a machine's e2d and etcd with SIGSTOP. They keep their sockets and locks.
     pub fn freeze(&mut self, n: u8) -> Result<()> {
         self.e2d(n)?.freeze()?;
         signal(&etcds(self.data_dir(n))?, "-STOP")
     }
 
-    /// Lets a frozen machine go on.
+    /// Resumes a frozen machine.
     pub fn thaw(&mut self, n: u8) -> Result<()> {
         signal(&etcds(self.data_dir(n))?, "-CONT")?;
         self.e2d(n)?.thaw()
     }
 
-    /// Cuts the leader off, and sends it `count` puts of `failed/N`. They enter its log, but can never commit.
+    /// Partitions the leader from the other members, and sends it `count` puts of `failed/N`. They enter its log, but
+    /// can never commit.
     pub fn strand(&self, leader: u8, count: usize) -> Result<()> {
         let node = self.network.node(leader);
         let address = (node.address(), 2379);
@@ -41,7 +42,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Lets a fault last. This is a part of the story, and nothing is waited for by it.
+    /// Lets a fault last for a fixed time. This is part of the scenario, and not a way to wait for a condition.
     pub fn lasts(&self, fault: Duration) {
         std::thread::sleep(fault);
     }

@@ -17,7 +17,7 @@ impl Cluster {
         self.all().map(|n| format!("{scheme}://{}:2379", self.network.node(n).address())).collect()
     }
 
-    /// What etcdctl says, asked from outside the machines.
+    /// Runs `etcdctl` on the network hub against all machines, and returns its stdout.
     pub fn etcdctl(&self, args: &[&str]) -> Result<String> {
         self.etcdctl_from(args, None)
     }
@@ -38,16 +38,16 @@ impl Cluster {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// Starts a client that writes all the time. From now on each step of the story happens under it.
+    /// Starts a client that writes continuously during the rest of the test.
     ///
     /// # Panics
-    /// With keys: it speaks no TLS, and nobody would answer it.
+    /// If the cluster uses TLS, which this client does not support.
     pub fn start_writing(&mut self) {
         assert!(!self.setup.keys, "nobody would answer this client");
         self.writer = Some(Writer::start(self.network.clone(), self.endpoints(), self.diary.clone()));
     }
 
-    /// Writes once, and remembers the acknowledgement. Whether an unanswered write counts is unknown.
+    /// Writes one key, and records the acknowledgement. A write that gets no reply may or may not have been applied.
     pub fn write(&mut self) -> Result<()> {
         let number = open(&self.diary).begin();
         let answer = self.etcdctl(&["put", &Diary::key(number), "x", "-w", "json"])?;
@@ -59,7 +59,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Writes this many keys of one megabyte each, none of which is remembered.
+    /// Writes this many keys of one megabyte each, without recording them in the write history.
     pub fn write_bulk(&self, megabytes: u32) -> Result<()> {
         let file = self.folder.join("bulk");
         fs_err::write(&file, vec![b'x'; 1 << 20])?;
@@ -71,7 +71,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Waits until a write that was begun after now is acknowledged: the cluster serves.
+    /// Waits until a write that started after this call is acknowledged.
     pub fn serves(&mut self, what: &str) -> Result<()> {
         let what = format!("the cluster to serve {what}");
         if self.writer.is_none() {
@@ -85,25 +85,25 @@ impl Cluster {
         })
     }
 
-    /// The last write that was acknowledged; later ones have higher numbers.
+    /// Returns the number of the last acknowledged write. Later writes have higher numbers.
     #[must_use]
     pub fn last_write(&self) -> u32 {
         open(&self.diary).last()
     }
 
-    /// How many writes were acknowledged.
+    /// Returns how many writes were acknowledged.
     #[must_use]
     pub fn acknowledged(&self) -> usize {
         open(&self.diary).len()
     }
 
-    /// The highest revision that a client has seen.
+    /// Returns the highest revision that a client has seen.
     #[must_use]
     pub fn newest(&self) -> i64 {
         open(&self.diary).newest()
     }
 
-    /// Writes that were acknowledged before this question and are not there.
+    /// Returns the writes that were acknowledged before this call and are missing from etcd.
     pub fn lost(&self) -> Result<Vec<u32>> {
         let acknowledged = open(&self.diary).acknowledged();
         let text = wait_for(PATIENCE, "the cluster to be read", || {
@@ -113,7 +113,7 @@ impl Cluster {
         Ok(acknowledged.difference(&there).copied().collect())
     }
 
-    /// Every acknowledged write is there, and no revision ever went back.
+    /// Checks that every acknowledged write exists, and that the revision never decreased.
     pub fn lost_nothing(&self, what: &str) -> Result<()> {
         let lost = self.lost()?;
         ensure!(lost.is_empty(), "lost {what}: {lost:?}");
@@ -123,7 +123,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Ends the writing, and waits until every member holds the same, byte for byte.
+    /// Stops the writer, and waits until all members report the same keyspace hash and revision.
     pub fn agrees(&mut self) -> Result<()> {
         drop(self.writer.take());
         wait_for(PATIENCE, "all members to agree", || -> Result<()> {
@@ -142,12 +142,12 @@ impl Cluster {
         })
     }
 
-    /// Releases the promises about what no archive held: its last disk is lost.
+    /// Allows the loss of acknowledged writes above `revision`, because no backup or surviving disk has them.
     pub fn forgive_above(&self, revision: i64) {
         open(&self.diary).forgive_above(revision);
     }
 
-    /// The ids of the voters that have run.
+    /// Returns the IDs of the voters that have started at least once.
     pub fn voters(&self) -> Result<BTreeSet<u64>> {
         let list: Value = serde_json::from_str(&self.etcdctl(&["member", "list", "-w", "json"])?)?;
         let members = list["members"].as_array().context("no members in etcdctl's answer")?;
@@ -159,7 +159,7 @@ impl Cluster {
         Ok(members.iter().filter_map(voter).collect())
     }
 
-    /// Waits until all members vote, and each answers for itself.
+    /// Waits until all machines are voters with healthy endpoints, and a write succeeds. Returns the voters' IDs.
     pub fn is_whole(&mut self, what: &str) -> Result<BTreeSet<u64>> {
         let size = usize::from(self.setup.size);
         let voters = wait_for(PATIENCE, &format!("{size} voters {what}"), || -> Result<_> {
@@ -172,7 +172,7 @@ impl Cluster {
         Ok(voters)
     }
 
-    /// Waits until every member is another one than these, and the cluster is whole.
+    /// Waits until all members in `gone` have been replaced, and the cluster is healthy.
     pub fn is_whole_without(&mut self, gone: &BTreeSet<u64>, what: &str) -> Result<BTreeSet<u64>> {
         let size = usize::from(self.setup.size);
         wait_for(PATIENCE, &format!("{size} voters {what}"), || -> Result<_> {
@@ -183,7 +183,7 @@ impl Cluster {
         self.is_whole(what)
     }
 
-    /// Waits until exactly one of these members has made place for another, and the cluster is whole.
+    /// Waits until exactly one member in `before` has been replaced, and the cluster is healthy.
     pub fn one_replaced(&mut self, before: &BTreeSet<u64>, what: &str) -> Result<BTreeSet<u64>> {
         wait_for(PATIENCE, &format!("one other voter {what}"), || -> Result<()> {
             let voters = self.voters()?;
@@ -194,7 +194,7 @@ impl Cluster {
         self.is_whole(what)
     }
 
-    /// The machine whose etcd leads, when it has heard every member.
+    /// Waits for a serving leader that is in contact with every member, and returns its machine.
     pub fn leader(&self) -> Result<u8> {
         wait_for(PATIENCE, "a leader that hears all", || -> Result<u8> {
             for n in self.all() {
@@ -209,7 +209,7 @@ impl Cluster {
         })
     }
 
-    /// The cluster's id and revision.
+    /// Returns the cluster ID and the current revision.
     pub fn header(&self) -> Result<(u64, i64)> {
         let answer = wait_for(PATIENCE, "an answer", || self.etcdctl(&["get", "nothing", "-w", "json"]))?;
         let answer: Value = serde_json::from_str(&answer)?;
@@ -220,17 +220,17 @@ impl Cluster {
         ))
     }
 
-    /// What `e2d status` says of a node.
+    /// Returns a node's `e2d status` as JSON.
     pub fn status(&self, n: u8) -> Result<Value> {
         Ok(serde_json::from_str(&self.told(n, &["--output", "json"])?)?)
     }
 
-    /// What `e2d status` tells people.
+    /// Returns the output of `e2d status` with these additional arguments.
     pub fn told(&self, n: u8, more: &[&str]) -> Result<String> {
         self.verb(n, &[&["status"], more].concat())
     }
 
-    /// What a verb of e2d says on a machine.
+    /// Runs an e2d command on a machine, and returns its stdout.
     pub fn verb(&self, n: u8, verb: &[&str]) -> Result<String> {
         let mut command = self.beside(n, &Parts::e2d()?);
         let output = command.args(verb).args(["--data-dir", self.data_dir(n).as_str()]).output()?;
@@ -240,7 +240,7 @@ impl Cluster {
         Ok(String::from_utf8(output.stdout)?)
     }
 
-    /// Waits until everything that was acknowledged lies in a verified archive.
+    /// Waits until a verified snapshot has every acknowledged write.
     pub fn archived(&self) -> Result<()> {
         let newest = self.newest();
         wait_for(PATIENCE, &format!("an archive of revision {newest}"), || -> Result<()> {
@@ -250,7 +250,7 @@ impl Cluster {
         })
     }
 
-    /// Waits until changes are recorded that were made after the newest archive.
+    /// Waits until the store has a delta that is newer than the latest snapshot.
     pub fn records(&self) -> Result<()> {
         wait_for(PATIENCE, "changes to be recorded", || -> Result<()> {
             let store = self.status(self.leader()?)?["store"].take();

@@ -11,17 +11,17 @@ use e2d_testkit::{Network, Parts, Signal, wait_for};
 use jiff::{SignedDuration, Timestamp};
 use std::process::Command;
 
-/// What e2d logs of a certificate that it has taken up.
+/// The message that e2d logs after reloading a certificate.
 const READ_AGAIN: &str = "certificate reloaded";
 
-/// The keys of a story.
+/// The directory with a test's CA and certificates.
 #[derive(Debug)]
 pub(crate) struct Keys {
     folder: Utf8PathBuf,
 }
 
 impl Keys {
-    /// An authority, of the key that lies there if one does, and a folder of certificates for each machine.
+    /// Creates a CA and a directory of certificates for each machine. An existing `ca.key` is reused.
     pub(crate) fn make(folder: &Utf8Path, network: &Network, machines: u8) -> Result<Self> {
         fs_err::create_dir_all(folder)?;
         let (cert, key) = (folder.join("ca.crt"), folder.join("ca.key"));
@@ -35,7 +35,7 @@ impl Keys {
         Ok(Self { folder: folder.to_owned() })
     }
 
-    /// What `e2d run` takes on a machine.
+    /// Returns a machine's TLS flags for `e2d run`.
     pub(crate) fn flags(&self, n: u8) -> Vec<String> {
         let own = self.folder.join(format!("n{n}"));
         let files = [
@@ -49,7 +49,7 @@ impl Keys {
         files.into_iter().flat_map(|(flag, file)| [flag.to_owned(), file.to_string()]).collect()
     }
 
-    /// What plain etcd takes.
+    /// Returns a machine's TLS flags for plain etcd.
     pub(crate) fn plain_flags(&self, n: u8) -> Vec<String> {
         let own = self.folder.join(format!("n{n}"));
         let files = [
@@ -63,7 +63,7 @@ impl Keys {
         files.into_iter().flat_map(|(flag, file)| [flag.to_owned(), file.to_string()]).collect()
     }
 
-    /// What etcdctl takes.
+    /// Returns the TLS flags for `etcdctl`.
     pub(crate) fn client_flags(&self) -> Vec<String> {
         let own = self.folder.join("n1");
         let files = [
@@ -75,29 +75,30 @@ impl Keys {
     }
 }
 
-/// What can be wrong with a certificate.
+/// A way to make a certificate invalid.
 #[derive(Clone, Copy, Debug)]
 pub enum Wrong {
-    /// It ended yesterday.
+    /// The certificate expired yesterday.
     Expired,
-    /// The authority of all of them ended yesterday.
+    /// The CA certificate, which all machines share, expired yesterday.
     OldAuthority,
-    /// It is another machine's.
+    /// Its SAN is another machine's address.
     Host,
-    /// It is for clients alone.
+    /// Its extended key usage allows only client authentication.
     Usage,
-    /// It is not there.
+    /// The certificate file does not exist.
     Missing,
-    /// Another authority has signed it.
+    /// Another CA signed it.
     Authority,
-    /// The private key beside it is another's.
+    /// The private key belongs to another certificate.
     Key,
-    /// Nothing any more.
+    /// No fault: the valid certificate is put back.
     Nothing,
 }
 
 impl Cluster {
-    /// The authority is lost with its private key: another one takes its place, and gives every machine that is off other certificates.
+    /// Simulates the loss of the CA key: creates a new CA, and reissues every machine's certificates. The machines must
+    /// be off.
     pub fn lose_authority(&mut self) -> Result<()> {
         let folder = self.folder.join("pki");
         fs_err::remove_dir_all(&folder)?;
@@ -105,7 +106,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Gives every machine, while it runs, other certificates for peers and clients, which are good for so long.
+    /// Reissues every running machine's peer and server certificates with this lifetime, and waits until e2d has
+    /// reloaded them.
     pub fn renew(&mut self, life: SignedDuration) -> Result<()> {
         let file = |name: &str| self.folder.join("pki").join(name);
         let authority = Authority::load(&AuthorityFiles { certificate: file("ca.crt"), key: file("ca.key") })?;
@@ -131,8 +133,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// Spoils one of the certificates of the first machine, `peer` or `server`, or mends it. The machine after the
-    /// last one of the cluster must have keys of its own.
+    /// Applies a fault to machine 1's `peer` or `server` certificate, after undoing any earlier one. The faults that
+    /// use another CA require an earlier call of `other_keys`.
     pub fn spoil(&self, file: &str, wrong: Wrong) -> Result<()> {
         let [own, kept, kept_ca] = ["pki/n1", "pki/kept", "pki/kept-ca.crt"].map(|name| self.folder.join(name));
         if !kept.exists() {
@@ -194,7 +196,7 @@ impl Cluster {
     }
 }
 
-/// Writes a file of secret bytes, another one for each number, and says where it is.
+/// Writes a key file whose contents depend on `number`, and returns its path.
 pub fn key_file(path: &Utf8Path, number: u8) -> Result<String> {
     fs_err::write(path, format!("{number:02x}ee57cfb3c184e6c489c45897ff0754684accf6376e1bfac280f74c5e1b4a30"))?;
     mode(path, 0o600)?;

@@ -27,5 +27,5 @@ pub use tape::{Recorder, Tape};
 
 use std::time::Duration;
 
-/// How long a cluster may take for anything that it does by itself.
+/// How long a test waits for the cluster to reach an expected state.
 pub const PATIENCE: Duration = Duration::from_secs(90);

@@ -6,12 +6,12 @@ use camino::{Utf8Path, Utf8PathBuf};
 use std::fmt::Write as _;
 use std::io::Write as _;
 
-/// A device with an empty file system, that goes with this or with the last that has it mounted.
+/// A loop device with an empty ext4 file system. It is detached once this value is dropped and nothing has it mounted.
 #[derive(Debug)]
 pub struct Device(Utf8PathBuf);
 
 impl Device {
-    /// Its node.
+    /// Returns the path of the device node.
     #[must_use]
     pub fn node(&self) -> &Utf8Path {
         &self.0
@@ -24,12 +24,12 @@ impl Drop for Device {
     }
 }
 
-/// A `/dev` without disks, as systemd's `PrivateDevices=yes` makes it.
+/// A script that mounts a `/dev` without block devices, as systemd's `PrivateDevices=yes` does.
 const WITHOUT_DISKS: &str = "mount -t tmpfs none $dev && for name in null zero full random urandom tty; do \
     touch $dev/$name && mount --bind /dev/$name $dev/$name || exit; done && mkdir $dev/shm && mount --rbind $dev /dev";
 
 impl Cluster {
-    /// A device of the story's own.
+    /// Creates a 1 GiB loop device, backed by a file in the test's directory.
     pub fn device(&self, name: &str) -> Result<Device> {
         let file = self.folder.join(name);
         fs_err::File::create(&file)?.set_len(1 << 30)?;
@@ -40,7 +40,8 @@ impl Cluster {
         Ok(Device(String::from_utf8(found.stdout)?.trim().into()))
     }
 
-    /// From its next start a machine sees no disks in `/dev`; its data directory lies on this one, if one is given.
+    /// Hides all block devices from a machine's `/dev` from its next start. If `disk` is given, it is mounted on the
+    /// data directory.
     pub fn hide_devices(&mut self, n: u8, disk: Option<&Device>) -> Result<()> {
         let (dev, at) = (self.folder.join("dev"), self.data_dir(n).to_owned());
         for folder in [&dev, &at] {
@@ -51,8 +52,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// From its next start a machine sees an empty disk of this size in one of the story's folders; `then` stands
-    /// before its programs.
+    /// Mounts an empty tmpfs of this size on a subdirectory of the test's directory, from the machine's next start.
+    /// `then` is an additional command prefix for e2d.
     pub fn mount_small(&mut self, n: u8, folder: &str, size: &str, then: &[&str]) -> Result<()> {
         let at = self.folder.join(folder);
         fs_err::create_dir_all(&at)?;
@@ -60,7 +61,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Gives a disk of [`Self::mount_small`] another size, while the machine runs.
+    /// Resizes a file system from [`Self::mount_small`] while the machine runs.
     pub fn resize(&self, n: u8, folder: &str, size: &str) -> Result<()> {
         let mut mount = self.beside(n, "mount".into());
         let resized = mount.args(["-o", &format!("remount,size={size}")]).arg(self.folder.join(folder)).status()?;
@@ -68,14 +69,14 @@ impl Cluster {
         Ok(())
     }
 
-    /// From its next start a machine may only read its data directory.
+    /// Makes a machine's data directory read-only from its next start.
     pub fn mount_read_only(&mut self, n: u8) -> Result<()> {
         let at = self.data_dir(n).to_owned();
         self.mount(n, &format!("mount --bind {at} {at} && mount -o remount,bind,ro {at}"), &[]);
         Ok(())
     }
 
-    /// From its next start a machine's data directory is a disk that is mounted there. Without it, the folder is
+    /// Mounts a separate disk on a machine's data directory from its next start. Without this mount, the directory is
     /// an empty mount point.
     pub fn mount_disk(&mut self, n: u8) -> Result<()> {
         let (disk, at) = (self.folder.join(format!("disk{n}")), self.data_dir(n).to_owned());
@@ -85,7 +86,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// From its next start a machine's `/etc/fstab` says that something is mounted on one of the story's folders.
+    /// Adds an `/etc/fstab` entry for a subdirectory of the test's directory, without mounting it, from the machine's
+    /// next start.
     pub fn expect_mount(&mut self, n: u8, folder: &str) -> Result<()> {
         let table = self.folder.join(format!("fstab{n}"));
         fs_err::create_dir_all(self.folder.join(folder))?;
@@ -94,8 +96,8 @@ impl Cluster {
         Ok(())
     }
 
-    /// From its next start a machine knows what the others' names mean, or cannot find out: its DNS server never
-    /// answers.
+    /// Sets whether a machine can resolve the other machines' hostnames, from its next start. They are listed in
+    /// `/etc/hosts` only if `known` is set, and its DNS server never answers.
     pub fn resolve(&mut self, n: u8, known: bool) -> Result<()> {
         let (hosts, servers) = (self.folder.join(format!("hosts{n}")), self.folder.join(format!("servers{n}")));
         let mut table = "127.0.0.1 localhost\n".to_owned();
@@ -103,7 +105,7 @@ impl Cluster {
             writeln!(table, "{} {}", self.network.node(other).address(), name(other))?;
         }
         fs_err::write(&hosts, table)?;
-        // An address that nobody has (RFC 5737), behind a hub that passes nothing on.
+        // A documentation address (RFC 5737). The hub does not forward packets, so queries go unanswered.
         fs_err::write(&servers, "nameserver 192.0.2.1\n")?;
         self.mount(n, &format!("mount --bind {hosts} /etc/hosts && mount --bind {servers} /etc/resolv.conf"), &[]);
         Ok(())
@@ -117,7 +119,7 @@ impl Cluster {
         Ok(())
     }
 
-    /// Mounts one of the story's folders on another, as a running machine sees it.
+    /// Bind-mounts one subdirectory of the test's directory on another, in a running machine's mount namespace.
     pub fn mount_now(&self, n: u8, folder: &str, at: &str) -> Result<()> {
         let mut mount = self.beside(n, "mount".into());
         let mounted = mount.arg("--bind").args([self.folder.join(folder), self.folder.join(at)]).status()?;
@@ -130,14 +132,14 @@ impl Cluster {
         self.wrap(n, &[&["unshare", "--mount", "sh", "-c", &script, "sh"], then].concat());
     }
 
-    /// Where the test sees one of the story's folders as a machine's e2d sees it.
+    /// Returns a path through which the test sees a subdirectory as it appears in a machine's mount namespace.
     pub fn seen_by(&mut self, n: u8, folder: &str) -> Result<Utf8PathBuf> {
         let path = self.folder.join(folder);
         let root = format!("/proc/{}/root", self.e2d(n)?.pid());
         Ok(Utf8PathBuf::from(root).join(path.strip_prefix("/").context("not a full path")?))
     }
 
-    /// Fills the disk that a folder of a machine is on. The file that fills it.
+    /// Fills the file system that holds a machine's directory, and returns the path of the filler file.
     pub fn fill(&mut self, n: u8, folder: &str) -> Result<Utf8PathBuf> {
         let filler = self.seen_by(n, folder)?.join("filler");
         let mut file = fs_err::File::create(&filler)?;

@@ -7,8 +7,7 @@ use serde_json::Value;
 use std::collections::BTreeSet;
 
 impl Cluster {
-    /// The ids of all clusters in which an etcd of ours has ever run, by etcd's own logs: those of data
-    /// that was set aside among them.
+    /// Returns every cluster ID in the machines' etcd logs, including the logs of quarantined data.
     pub fn clusters_ever(&self) -> Result<BTreeSet<String>> {
         let mut ids = BTreeSet::new();
         for n in self.all() {
@@ -22,7 +21,7 @@ impl Cluster {
         Ok(ids)
     }
 
-    /// The files of a machine's etcd data whose path ends so; nothing of ours.
+    /// Returns the files in a machine's etcd `member` directory whose path has this suffix.
     pub fn files_of(&self, n: u8, ending: &str) -> Result<Vec<Utf8PathBuf>> {
         let mut found = files(&self.data_dir(n).join("member"))?;
         found.retain(|path| path.as_str().ends_with(ending));
@@ -30,7 +29,7 @@ impl Cluster {
         Ok(found)
     }
 
-    /// When an etcd was defragmented, from and until, and on which machine, by its own log; the first first.
+    /// Returns the start time, end time and machine of each defragmentation in the etcd logs, oldest first.
     pub fn defragmented(&self) -> Result<Vec<(String, String, u8)>> {
         let mut turns = Vec::new();
         for n in self.all() {
@@ -51,18 +50,18 @@ impl Cluster {
         Ok(turns)
     }
 
-    /// The lineage object in the store.
+    /// Reads the lineage object from the store.
     pub fn lineage(&self) -> Result<Value> {
         Ok(serde_json::from_str(&fs_err::read_to_string(self.folder.join("store/lineage"))?)?)
     }
 
-    /// What of a machine's data lies in quarantine.
+    /// Returns the entries of a machine's quarantine directory.
     pub fn set_aside(&self, n: u8) -> Result<BTreeSet<String>> {
         let Ok(entries) = fs_err::read_dir(self.data_dir(n).join("e2d/quarantine")) else { return Ok(BTreeSet::new()) };
         entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
     }
 
-    /// What lies in the store of an epoch's archives.
+    /// Returns the files of an epoch's snapshots in the store.
     pub fn archives_of(&self, epoch: u64) -> Result<Vec<Utf8PathBuf>> {
         let is_of = |path: &Utf8PathBuf| {
             path.parent().and_then(Utf8Path::file_name).and_then(|name| name.parse().ok()) == Some(epoch)
@@ -73,17 +72,16 @@ impl Cluster {
         Ok(found)
     }
 
-    /// How many verified archives lie in the store.
     pub fn archives(&self) -> Result<usize> {
         Ok(self.verified()?.len())
     }
 
-    /// The epoch and the revision of the newest verified archive.
+    /// Returns the epoch and revision of the latest verified snapshot.
     pub fn newest_archive(&self) -> Result<(u64, i64)> {
         self.verified()?.last().copied().context("no verified archive")
     }
 
-    /// The newest revision that was recorded.
+    /// Returns the highest revision in any delta.
     pub fn recorded(&self) -> Result<i64> {
         let segments = files(&self.folder.join("store/segments"))?;
         let last = |path: &Utf8PathBuf| path.file_name()?.split('-').next()?.parse().ok();
@@ -97,7 +95,8 @@ impl Cluster {
             if path.extension() != Some("check") {
                 continue;
             }
-            // The archive's name tells only what its database held at least.
+            // The revision in a snapshot's name is only a lower bound, so read the exact one from its verification
+            // record.
             let check: Value = serde_json::from_slice(&fs_err::read(&path)?)?;
             if let Some(revision) = check["revision"].as_i64() {
                 found.insert((epoch.parse()?, revision));
@@ -107,7 +106,7 @@ impl Cluster {
     }
 }
 
-/// Every file in a folder and those below it; none if there is no such folder.
+/// Lists a directory's files recursively. A missing directory counts as empty.
 pub(crate) fn files(folder: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
     let mut found = Vec::new();
     let Ok(entries) = fs_err::read_dir(folder) else { return Ok(found) };

@@ -5,8 +5,8 @@ use anyhow::Result;
 use e2d_testkit::Process;
 
 impl Cluster {
-    /// Starts plain etcd on every machine, as one static cluster, with the names, the token and the certificates that the program before
-    /// would have given it. The processes log beside e2d's.
+    /// Starts plain etcd on every machine as one static cluster, with the member names, token and certificates that Go
+    /// e2d would use. The logs go to the same directory as e2d's.
     pub fn start_plain(&self) -> Result<Vec<Process>> {
         let scheme = if self.keys.is_some() { "https" } else { "http" };
         let url = |n: u8, port: u16| format!("{scheme}://{}:{port}", self.network.node(n).address());

@@ -5,7 +5,8 @@ use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::Parts;
 
 impl Cluster {
-    /// Types a block of a runbook on a machine, with these words in the places of its variables, and returns what was said.
+    /// Runs a runbook's code block on a machine, substituting the `given` variables. Returns the commands' stderr and
+    /// stdout.
     pub fn types(&self, n: u8, block: &str, given: &[(&str, &str)]) -> Result<String> {
         let mut said = String::new();
         for line in block.lines() {

@@ -4,7 +4,7 @@ use anyhow::Result;
 use camino::Utf8Path;
 use std::process::Command;
 
-/// The etcd processes that run on a data directory.
+/// Returns the PIDs of the etcd processes that use a data directory.
 pub(crate) fn etcds(data_dir: &Utf8Path) -> Result<Vec<u32>> {
     let argument = format!("--data-dir={data_dir}");
     let mut pids = Vec::new();
@@ -21,7 +21,7 @@ pub(crate) fn etcds(data_dir: &Utf8Path) -> Result<Vec<u32>> {
     Ok(pids)
 }
 
-/// Sends a signal to each, by its id. Who has ended meanwhile gets none.
+/// Sends a signal to each PID, ignoring processes that have already exited.
 pub(crate) fn signal(pids: &[u32], signal: &str) -> Result<()> {
     for pid in pids {
         Command::new("kill").args([signal, &pid.to_string()]).stderr(std::process::Stdio::null()).status()?;

@@ -5,23 +5,23 @@ use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::EtcdVersion;
 
-/// What stands before a program that is to be bound by the modes of files, as everybody is but root.
+/// A command prefix that drops root's capabilities to bypass file permissions.
 pub const BOUND_BY_MODES: [&str; 2] = ["setpriv", "--bounding-set=-dac_override,-dac_read_search"];
 
 /// Where nodes keep their backups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Store {
-    /// One folder for all.
+    /// One directory that all machines share.
     Shared,
-    /// A bucket, on an S3 server beside the machines, with encrypted archives.
+    /// A bucket on an S3 server in the test network, with encrypted snapshots.
     Bucket,
-    /// A folder of its own for each, as when somebody forgot to mount the shared one.
+    /// A separate directory for each machine, as if the shared one had not been mounted.
     Private,
-    /// None.
+    /// No backup store.
     None,
 }
 
-/// What a story's machines have in common.
+/// A builder for a test cluster.
 #[derive(Clone, Debug)]
 pub struct Setup {
     pub(crate) story: String,
@@ -38,7 +38,7 @@ pub struct Setup {
 }
 
 impl Setup {
-    /// `size` machines with etcd's default version, a shared store, and no keys.
+    /// Configures `size` machines with the default etcd version, a shared store and no TLS.
     #[must_use]
     pub fn new(story: &str, size: u8) -> Self {
         Self {
@@ -56,7 +56,7 @@ impl Setup {
         }
     }
 
-    /// Another version of etcd.
+    /// Sets the etcd version.
     #[must_use]
     pub fn version(self, version: EtcdVersion) -> Self {
         Self { version, ..self }
@@ -68,49 +68,49 @@ impl Setup {
         Self { size_flag, ..self }
     }
 
-    /// Another kind of store.
+    /// Sets the kind of backup store.
     #[must_use]
     pub fn store(self, store: Store) -> Self {
         Self { store, ..self }
     }
 
-    /// An authority, certificates for every machine, and encrypted gossip.
+    /// Creates a CA and certificates for every machine, which also enables gossip encryption.
     #[must_use]
     pub fn with_keys(self) -> Self {
         Self { keys: true, ..self }
     }
 
-    /// The same, and the authority's private key is the one in this file.
+    /// Enables TLS with a CA that uses the private key in this file.
     #[must_use]
     pub fn with_keys_of(self, authority: &Utf8Path) -> Self {
         Self { keys: true, authority: Some(authority.to_owned()), ..self }
     }
 
-    /// Machines that are told the names of the others, and not their addresses.
+    /// Passes hostnames instead of IP addresses in `--bootstrap-addrs`.
     #[must_use]
     pub fn named(self) -> Self {
         Self { named: true, ..self }
     }
 
-    /// Machines besides, which nobody is told of: strangers and copies.
+    /// Adds machines that are not in `--bootstrap-addrs`, for use as untrusted nodes or clones.
     #[must_use]
     pub fn spares(self, spares: u8) -> Self {
         Self { spares, ..self }
     }
 
-    /// How long a member without other proof of death is silent before it is removed, instead of 10 s.
+    /// Sets `--health-check-timeout`, after which an unreachable member is removed. The default here is 10 s.
     #[must_use]
     pub fn silence(self, bound: &str) -> Self {
         Self { silence: bound.to_owned(), ..self }
     }
 
-    /// The time between two archives, instead of 2 s.
+    /// Sets `--snapshot-interval`. The default here is 2 s.
     #[must_use]
     pub fn archives_every(self, interval: &str) -> Self {
         Self { archives_every: interval.to_owned(), ..self }
     }
 
-    /// Machines without power.
+    /// Creates the cluster with all machines powered off.
     pub fn build(self) -> Result<Cluster> {
         Cluster::build(self)
     }

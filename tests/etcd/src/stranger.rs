@@ -9,13 +9,14 @@ use std::net::{SocketAddr, TcpStream, UdpSocket};
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 
-/// The largest datagram that there is.
+/// The largest possible UDP payload over IPv4, in bytes.
 const LARGEST: usize = 65_507;
-/// Connections that are held open, with an endless message begun on each.
+/// How many TCP connections are held open, each with an unfinished oversized message.
 const CONNECTIONS: usize = 200;
 
 impl Cluster {
-    /// Throws garbage of every size at the gossip ports for a while, by UDP and TCP. How many datagrams.
+    /// Sends random data of every size to the gossip ports over UDP and TCP for this long. Returns the number of
+    /// datagrams sent.
     pub fn garbage(&self, lasts: Duration) -> Result<usize> {
         let targets: Vec<SocketAddr> = self.all().map(|n| (self.network.node(n).address(), GOSSIP).into()).collect();
         let hub = self.network.node(Network::HUB);
@@ -27,14 +28,14 @@ impl Cluster {
                 for target in &targets {
                     let length = (sent * 7919) % (LARGEST + 1);
                     let from = sent % LARGEST;
-                    // A full buffer of the sender's own is no failure of the story.
+                    // A full send buffer is not a test failure.
                     let _ = socket.send_to(&noise[from..from + length], target);
                     sent += 1;
                     if streams.len() < CONNECTIONS
                         && let Ok(mut stream) = TcpStream::connect_timeout(target, Duration::from_millis(200))
                     {
                         stream.set_write_timeout(Some(Duration::from_millis(50)))?;
-                        // First a length that promises more than anybody has.
+                        // Start with a length prefix that announces an impossibly large message.
                         noise[..8].fill(0xff);
                         let _ = stream.write_all(&noise);
                         streams.push(stream);
@@ -46,7 +47,7 @@ impl Cluster {
         })?
     }
 
-    /// How much memory a machine's e2d has, in kB: its resident set.
+    /// Returns the resident memory of a machine's e2d, in kB.
     pub fn memory_kb(&mut self, n: u8) -> Result<u64> {
         let pid = self.e2d(n)?.pid();
         let status = fs_err::read_to_string(format!("/proc/{pid}/status"))?;
@@ -54,12 +55,12 @@ impl Cluster {
         Ok(line.trim().trim_end_matches(" kB").parse()?)
     }
 
-    /// Whether a port of a machine lets a client of TLS in that shows this certificate, or none.
+    /// Returns whether a machine's port completes a TLS handshake with this client certificate, or without one.
     pub fn lets_in(&self, n: u8, port: u16, certificate: Option<(&str, &str)>) -> Result<bool> {
         let mut openssl = self.network.node(Network::HUB).command("openssl");
         let to = format!("{}:{port}", self.network.node(n).address());
         let authority = self.folder.join("pki/ca.crt");
-        // With TLS 1.2 the server judges the client before the handshake is over.
+        // With TLS 1.2, the server verifies the client before the handshake completes.
         openssl.args(["s_client", "-connect", &to, "-tls1_2", "-verify_return_error", "-CAfile", authority.as_str()]);
         if let Some((cert, key)) = certificate {
             openssl.args(["-cert", self.folder.join(cert).as_str(), "-key", self.folder.join(key).as_str()]);
@@ -68,7 +69,7 @@ impl Cluster {
     }
 }
 
-/// Bytes without a pattern that anything would take for a message; the same in every run.
+/// Returns pseudo-random bytes that are the same in every run.
 fn noise(length: usize) -> Vec<u8> {
     let mut state: u64 = 0x9e37_79b9_7f4a_7c15;
     let mut next = || {

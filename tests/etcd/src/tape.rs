@@ -15,38 +15,37 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// Where gossip listens.
 pub(crate) const GOSSIP: u16 = 7980;
-/// Where e2d shows its metrics.
 const METRICS: u16 = 7982;
-/// Every kind of packet, in network order: a bridge takes the others away before a socket sees them.
+/// Selects all protocols, in network byte order. With a specific protocol, the bridge would consume the packets before
+/// the socket sees them.
 const ETH_P_ALL: u32 = 0x0300;
 const TCP: u8 = 6;
 const UDP: u8 = 17;
 const IP_HEADER: usize = 20;
 const UDP_HEADER: usize = 8;
 const SYN: u8 = 2;
-/// A connection to a machine that is off is given up after this long.
+/// Bounds the time spent connecting to a machine that is off.
 const KNOCK: Duration = Duration::from_millis(200);
 
-/// What gossip said, as it was on the wire.
+/// Captured gossip traffic.
 #[derive(Debug, Default)]
 pub struct Tape {
-    /// Different datagrams, each with its headers.
+    /// The distinct datagrams, each with its IP and UDP headers.
     pub datagrams: Vec<Vec<u8>>,
-    /// What was said on each connection to a port of gossip, by who was called and who called.
+    /// The client's side of each TCP connection to a gossip port, keyed by server and client address.
     pub calls: BTreeMap<(Ipv4Addr, Caller), Call>,
 }
 
-/// The address and port of a caller.
+/// The IP address and port of a TCP client.
 type Caller = (Ipv4Addr, u16);
 
-/// What one caller said.
+/// The bytes that a client sent on one TCP connection.
 #[derive(Debug, Default)]
 pub struct Call {
-    /// The number of its first byte (RFC 9293).
+    /// The sequence number of its first byte (RFC 9293).
     start: u32,
-    /// Pieces, by their distance from the first byte. One that was sent twice is there once.
+    /// TCP payloads by offset from the first byte, which deduplicates retransmissions.
     pieces: BTreeMap<u32, Vec<u8>>,
 }
 
@@ -57,7 +56,7 @@ impl Call {
 }
 
 impl Tape {
-    /// Whether this text is anywhere on it, as it is.
+    /// Returns whether this text appears unencrypted anywhere in the capture.
     #[must_use]
     pub fn shows(&self, text: &str) -> bool {
         let said = self.calls.values().map(Call::said);
@@ -65,7 +64,7 @@ impl Tape {
         all.any(|bytes| bytes.windows(text.len()).any(|window| window == text.as_bytes()))
     }
 
-    /// Takes a packet of gossip; none if it is cut off.
+    /// Adds a gossip packet. Returns `None` if it is truncated.
     fn hear(&mut self, packet: &[u8]) -> Option<()> {
         let short = |at: usize| Some(u16::from_be_bytes(packet.get(at..at + 2)?.try_into().ok()?));
         let address = |at: usize| Some(Ipv4Addr::from(<[u8; 4]>::try_from(packet.get(at..at + 4)?).ok()?));
@@ -87,7 +86,7 @@ impl Tape {
     }
 }
 
-/// Records until it is stopped.
+/// A packet capture that runs until it is stopped.
 #[derive(Debug)]
 pub struct Recorder {
     stop: Arc<AtomicBool>,
@@ -95,7 +94,7 @@ pub struct Recorder {
 }
 
 impl Recorder {
-    /// What was said since the start.
+    /// Stops recording, and returns the captured traffic.
     pub fn stop(self) -> Result<Tape> {
         self.stop.store(true, Ordering::Relaxed);
         self.thread.join().map_err(|_| anyhow::anyhow!("the recorder panicked"))?
@@ -109,10 +108,10 @@ fn record(over: &AtomicBool) -> Result<Tape> {
     let (mut heard, mut tape) = (BTreeSet::new(), Tape::default());
     let mut buffer = vec![0; 65_536];
     while !over.load(Ordering::Relaxed) {
-        // An error is the end of this pause between two packets.
+        // An error is the receive timeout, which lets the loop check whether to stop.
         let Ok((_, length)) = recv(&wire, buffer.as_mut_slice(), RecvFlags::empty()) else { continue };
         let packet = &buffer[..length.min(buffer.len())];
-        // Each passes two plugs of the bridge.
+        // Each packet crosses two ports of the bridge, so it is seen twice.
         if is_gossip(packet) && heard.insert(packet.to_vec()) {
             tape.hear(packet);
         }
@@ -121,7 +120,7 @@ fn record(over: &AtomicBool) -> Result<Tape> {
 }
 
 impl Cluster {
-    /// Starts to record what goes over the wire.
+    /// Starts capturing gossip traffic.
     #[must_use]
     pub fn record(&self) -> Recorder {
         let (network, stop) = (self.network.clone(), Arc::new(AtomicBool::new(false)));
@@ -130,14 +129,15 @@ impl Cluster {
         Recorder { stop, thread }
     }
 
-    /// Sends every datagram of a tape again, to whom it was sent, in the name of who sent it.
+    /// Resends every captured datagram with its original source and destination addresses.
     pub fn play(&self, tape: &Tape) -> Result<()> {
         let hub = self.network.node(Network::HUB);
         hub.inside(|| -> Result<()> {
             let raw = socket_with(AddressFamily::INET, SocketType::RAW, SocketFlags::CLOEXEC, Some(ipproto::RAW))?;
             for packet in &tape.datagrams {
                 let mut packet = packet.clone();
-                // The sum on the wire is unfinished between two ends of one machine; zero is "none".
+                // Between interfaces of one host, the captured UDP checksum is incomplete. Zero means that there is no
+                // checksum.
                 packet[IP_HEADER + 6..IP_HEADER + UDP_HEADER].fill(0);
                 let to = Ipv4Addr::new(packet[16], packet[17], packet[18], packet[19]);
                 sendto(&raw, &packet, SendFlags::empty(), &SocketAddrV4::new(to, 0)).context("cannot play a tape")?;
@@ -146,7 +146,7 @@ impl Cluster {
         })?
     }
 
-    /// Says again what was said on each connection of a tape, to whom it was said. How many are on and heard it.
+    /// Resends each captured TCP stream to its original destination. Returns how many connections were accepted.
     pub fn call_again(&self, tape: &Tape) -> Result<usize> {
         let hub = self.network.node(Network::HUB);
         hub.inside(|| -> Result<usize> {
@@ -160,7 +160,7 @@ impl Cluster {
         })?
     }
 
-    /// How many packets of gossip a machine has refused since its e2d started because it had heard them before.
+    /// Returns how many gossip packets a machine's e2d has rejected as replays since it started.
     pub fn refused_as_replayed(&self, n: u8) -> Result<usize> {
         let answer = self.network.node(n).inside(|| -> Result<String> {
             let mut door = TcpStream::connect((Ipv4Addr::LOCALHOST, METRICS))?;
@@ -173,7 +173,7 @@ impl Cluster {
     }
 }
 
-/// Whether it is a packet of IPv4 to the port of gossip.
+/// Returns whether this is an IPv4 TCP or UDP packet to the gossip port.
 fn is_gossip(packet: &[u8]) -> bool {
     packet.len() >= IP_HEADER + UDP_HEADER
         && packet[0] == 0x45

@@ -10,14 +10,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 
-/// How long a connection may take.
 const CONNECT_WITHIN: Duration = Duration::from_millis(300);
-/// How long one write may take.
 const WRITE_WITHIN: Duration = Duration::from_secs(1);
-/// Between two writes: some thirty a second leave the machine to the servers.
+/// The pause between writes. About 30 writes per second leave enough CPU for the servers.
 const PACE: Duration = Duration::from_millis(25);
 
-/// The client. It ends with the value.
+/// The background client, which stops when dropped.
 #[derive(Debug)]
 pub(crate) struct Writer {
     stop: Arc<AtomicBool>,
@@ -25,7 +23,7 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    /// Starts writing, from the hub.
+    /// Starts writing from the network hub.
     pub(crate) fn start(network: Arc<Network>, endpoints: Vec<String>, diary: Arc<Mutex<Diary>>) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let over = stop.clone();
@@ -45,13 +43,13 @@ impl Drop for Writer {
     fn drop(&mut self) {
         self.stop.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {
-            // A writer that failed has acknowledged nothing since, which the story notices by itself.
+            // The error can be ignored: a failed writer acknowledges nothing more, which makes the test fail.
             let _ = thread.join();
         }
     }
 }
 
-/// The diary, whoever panicked while holding it.
+/// Locks the write history, ignoring poisoning.
 pub(crate) fn open(diary: &Mutex<Diary>) -> MutexGuard<'_, Diary> {
     diary.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -64,14 +62,14 @@ async fn write(endpoints: &[String], diary: &Mutex<Diary>, over: &AtomicBool) {
         let number = open(diary).begin();
         match once(&mut clients[turn], &endpoints[turn], number).await {
             Some(revision) => open(diary).acknowledge(number, revision),
-            // The next write finds out by itself whether the server is back.
+            // The next write to this server reconnects.
             None => clients[turn] = None,
         }
         tokio::time::sleep(PACE).await;
     }
 }
 
-/// One write through one server: its revision, if it was acknowledged.
+/// Sends one write to one server, and returns its revision if it was acknowledged.
 async fn once(client: &mut Option<Client>, endpoint: &str, number: u32) -> Option<i64> {
     let put = async {
         if client.is_none() {

@@ -12,48 +12,45 @@ use e2d_testkit::EtcdVersion;
 use real::Real;
 use simulated::Simulated;
 
-/// How a change of the members went.
+/// The result of a membership change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Change {
-    /// It is done.
     Done,
-    /// It was refused.
     Refused(Refusal),
-    /// Nobody leads, or nobody could commit it.
+    /// There was no leader, or the change did not commit.
     NoAnswer,
 }
 
-/// Members 1 to 3 found a cluster, and more may join it. Each step ends when all has come to rest.
+/// An etcd cluster, real or simulated. Members 1 to 3 are the initial members, and more may join. Each method returns
+/// once the cluster has settled.
 trait Etcds {
-    /// Starts a member with what its disk holds.
+    /// Starts a member on its existing data.
     fn start(&mut self, n: u8) -> Result<()>;
-    /// Kills a member.
     fn kill(&mut self, n: u8) -> Result<()>;
-    /// Lets nothing pass from one member to another.
+    /// Drops all packets from one member to another.
     fn cut_one_way(&mut self, from: u8, to: u8) -> Result<()>;
-    /// Cuts a member off from all others, both ways.
+    /// Partitions a member from all others, in both directions.
     fn isolate(&mut self, n: u8) -> Result<()>;
-    /// Undoes every cut.
+    /// Removes all partitions.
     fn heal(&mut self) -> Result<()>;
-    /// Whether a write through a member is acknowledged.
+    /// Writes through a member, and returns whether the write was acknowledged.
     fn put(&mut self, n: u8, write: u64) -> Result<bool>;
-    /// Whether an acknowledged write is read through a member.
+    /// Returns whether a read through a member finds an acknowledged write.
     fn holds(&mut self, n: u8, write: u64) -> Result<bool>;
-    /// Adds a member without a vote, at the place of member `n`, through member `by`.
+    /// Adds member `n` as a learner, through member `by`.
     fn add_learner(&mut self, by: u8, n: u8) -> Result<Change>;
-    /// Gives a member its vote.
+    /// Promotes member `n`, through member `by`.
     fn promote(&mut self, by: u8, n: u8) -> Result<Change>;
-    /// Removes a member.
+    /// Removes member `n`, through member `by`.
     fn remove(&mut self, by: u8, n: u8) -> Result<Change>;
-    /// The voters and the learners, through a member.
+    /// Returns the voters and the learners, as member `by` lists them.
     fn members(&mut self, by: u8) -> Result<(Vec<u8>, Vec<u8>)>;
-    /// Whether a member has found itself removed.
+    /// Returns whether a member has learned that it was removed.
     fn is_out(&mut self, n: u8) -> Result<bool>;
-    /// Who leads.
     fn leader(&mut self) -> Result<u8>;
 }
 
-/// Plays the script, and returns what was answered.
+/// Runs the script, and returns a transcript of the results.
 fn play(etcds: &mut dyn Etcds) -> Result<Vec<String>> {
     let mut told = Vec::new();
     let mut tell = |what: &str, answer: String| told.push(format!("{what}: {answer}"));
@@ -66,7 +63,8 @@ fn play(etcds: &mut dyn Etcds) -> Result<Vec<String>> {
     tell("a learner while one is away", format!("{:?}", etcds.add_learner(1, 4)?));
     etcds.kill(2)?;
     tell("one of three writes", format!("{}", etcds.put(1, 3)?));
-    // One of etcd looks at its connections first; that there is no leader would come next.
+    // One etcd version checks its peer connections before it checks for a leader, so only success or failure is
+    // compared.
     tell("a learner without a quorum", format!("{}", etcds.add_learner(1, 4)? == Change::Done));
     etcds.start(2)?;
     etcds.start(3)?;
@@ -120,7 +118,8 @@ fn play(etcds: &mut dyn Etcds) -> Result<Vec<String>> {
     Ok(told)
 }
 
-/// Every answer of the model is the answer of etcd: of the newest that is covered, and where all are, of the oldest too.
+/// The model gives the same results as the newest covered etcd version, and as the oldest too if all versions are
+/// covered.
 #[test]
 fn the_model_of_etcd_answers_as_etcd_does() -> Result<()> {
     let modelled = play(&mut Simulated::new())?;

@@ -54,9 +54,9 @@ fn gate() -> LogGate {
         .allow("quarantined etcd data", "a member that was evicted keeps its data in quarantine")
 }
 
-/// S1 S3 S7 S9 S10 S11 S17, on each version of etcd: three machines are born as one cluster, lose each
-/// machine in turn, then all of them, then one disk, then every disk; nothing acknowledged is lost while
-/// a quorum of disks is there, and what comes back from the store has a revision above all that was seen.
+/// S1 S3 S7 S9 S10 S11 S17, on each etcd version: three machines bootstrap one cluster. They lose power one at a time
+/// and then together, and then lose one disk and finally every disk. No acknowledged write is lost while a quorum of
+/// disks survives, and the restored revision is above any that a client has seen.
 #[test]
 fn three_nodes_form_heal_and_come_back() -> Result<()> {
     for version in EtcdVersion::covered()? {
@@ -66,8 +66,8 @@ fn three_nodes_form_heal_and_come_back() -> Result<()> {
     Ok(())
 }
 
-/// The same with keys, on the oldest etcd that is covered, where least can be asked of its command line: members, clients and the
-/// gate of a restore speak TLS.
+/// Runs the bootstrap, power loss and restore scenario with TLS, on the oldest covered etcd, which has the fewest
+/// flags. Peers, clients and the gated etcd during a restore all use TLS.
 #[test]
 fn three_nodes_with_keys_form_heal_and_come_back() -> Result<()> {
     let version = *EtcdVersion::covered()?.first().context("no version is covered")?;
@@ -126,7 +126,7 @@ fn form_heal_and_come_back(setup: Setup) -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S1 S2: two of three form nothing, and say what they wait for; the third completes them.
+/// S1 S2: two of three nodes do not bootstrap, and report what they wait for. The cluster forms when the third starts.
 #[test]
 fn two_of_three_wait_for_the_third() -> Result<()> {
     let mut cluster = Cluster::new("two_of_three", EtcdVersion::DEFAULT, 3)?;
@@ -141,8 +141,8 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S2 S3 S6 S21: with two of three disks lost, the survivor's newer data stays untouched, nothing older takes
-/// its place, and it is said. When one of the disks is found again, all is there.
+/// S2 S3 S6 S21: with two of three disks lost, no older backup replaces the survivor's newer data, and the status
+/// explains the wait. When one of the lost disks returns, no write is missing.
 #[test]
 fn a_lone_survivor_is_not_overruled_by_the_store() -> Result<()> {
     let mut cluster = Cluster::new("lone_survivor", EtcdVersion::DEFAULT, 3)?;
@@ -163,7 +163,7 @@ fn a_lone_survivor_is_not_overruled_by_the_store() -> Result<()> {
         cluster.waits_with(n, "PeerHasData", "data of this epoch")?;
     }
     cluster.waits(3, "QuorumLost")?;
-    // Longer than an empty disk must have said so before a restore rests on it.
+    // Wait longer than a node must have reported an empty disk before a restore may rely on that.
     cluster.lasts(Duration::from_secs(15));
     let advice = cluster.status(3)?["advice"].to_string();
     for text in [

@@ -9,15 +9,15 @@ use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// How long after a change all counts as at rest: an election takes one to two seconds.
+/// How long the cluster gets to settle after a change. An election takes one to two seconds.
 const REST: Duration = Duration::from_secs(4);
-/// How long a write is tried before it counts as refused.
+/// How long a write is retried before it counts as failed.
 const WRITTEN: Duration = Duration::from_secs(10);
-/// How long etcd may take to come to an answer that is wanted.
+/// How long etcd may take to give an expected answer.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 pub(super) struct Real {
-    // The order of the fields is the order of their ends.
+    // Fields are dropped in this order.
     running: BTreeMap<u8, Process>,
     scratch: Scratch,
     network: Network,
@@ -48,7 +48,7 @@ impl Real {
         format!("http://{}:{port}", self.network.node(n).address())
     }
 
-    /// What etcdctl says, asked of one member, or complains of.
+    /// Runs `etcdctl` against one member. The inner result is its stdout on success, or its stderr on failure.
     fn ask(&self, n: u8, words: &[&str]) -> Result<std::result::Result<String, String>> {
         let mut command = self.network.node(Network::HUB).command(self.programs.join("etcdctl"));
         command
@@ -105,7 +105,7 @@ impl Etcds for Real {
             .args(["--listen-peer-urls", &self.url(n, 2380), "--initial-advertise-peer-urls", &self.url(n, 2380)])
             .args(["--listen-client-urls", &self.url(n, 2379), "--advertise-client-urls", &self.url(n, 2379)])
             .args(["--initial-cluster", &members, "--initial-cluster-state", state, "--logger", "zap"]);
-        // Its own complaints are about what this script does to it.
+        // The log is not checked for errors, because the script causes them deliberately.
         let log = self.scratch.path().join(format!("m{n}.txt"));
         self.running.insert(n, Process::spawn(&format!("m{n}"), &mut etcd, &log)?);
         self.all_run = (1..=3).all(|n| self.running.contains_key(&n));
@@ -159,7 +159,7 @@ impl Etcds for Real {
         let (name, url) = (format!("m{n}"), self.url(n, 2380));
         let add = ["member", "add", &name, "--learner", "--peer-urls", &url];
         let mut done = self.change(by, &add)?;
-        // On a busy machine those who are all there need longer to count as connected.
+        // On a busy host, running members take longer to count as connected.
         let end = Instant::now() + PATIENCE;
         while self.all_run && done == Change::Refused(Refusal::Unhealthy) && Instant::now() < end {
             std::thread::sleep(Duration::from_secs(1));
@@ -176,7 +176,7 @@ impl Etcds for Real {
     fn promote(&mut self, by: u8, n: u8) -> Result<Change> {
         let id = self.member(by, n)?;
         let may = self.running.contains_key(&n) && self.members(by)?.1.contains(&n);
-        // One that runs catches up, however long that takes on a busy machine.
+        // A running learner eventually catches up, which can take a while on a busy host.
         let end = Instant::now() + PATIENCE;
         loop {
             let done = self.change(by, &["member", "promote", &id])?;

@@ -6,9 +6,9 @@ use e2d_core::id::{ClusterId, MemberId, Revision};
 use e2d_sim::raft::{self, Disk, Entry, Keys, Op, Pair, Refusal, Seat, Server};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// How many heartbeats a step lasts: enough for a few elections.
+/// How many heartbeats each step of the script lasts, which is enough for a few elections.
 const STEP: u32 = 200;
-/// How many heartbeats an answer may take.
+/// How many heartbeats a proposal may take to commit.
 const ANSWER: u32 = 100;
 
 pub(super) struct Simulated {
@@ -56,7 +56,7 @@ impl Simulated {
         a == b || (!self.cuts.contains(&(a, b)) && !self.cuts.contains(&(b, a)))
     }
 
-    /// The leader that a member reaches, if it has a quorum and has committed in its own term.
+    /// Returns the leader that a member reaches, if that has quorum and has committed an entry in its own term.
     fn leader_for(&self, n: u8) -> Option<u8> {
         let leads = |other: &u8| {
             let (server, disk) = (&self.servers[other], &self.disks[other]);
@@ -67,7 +67,7 @@ impl Simulated {
         reached.filter(|other| leads(other)).max_by_key(|other| self.disks[*other].term).copied()
     }
 
-    /// Whether an entry that is appended through a member is committed.
+    /// Proposes an entry through a member, and returns whether it commits.
     fn commit(&mut self, by: u8, op: Op) -> bool {
         let Some(leader) = self.leader_for(by) else { return false };
         let Some(disk) = self.disks.get_mut(&leader) else { return false };

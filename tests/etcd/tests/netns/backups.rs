@@ -9,8 +9,8 @@ use std::time::Duration;
 const WRONG_KEY: &str = include_str!("../../../../docs/runbooks/wrong-key.md");
 const BUCKET_GONE: &str = include_str!("../../../../docs/runbooks/backup-store-unavailable.md");
 
-/// S2 S15 S19: whoever has not the key of the backups does not start anything in their place, and is told which key it is. With
-/// it all is there again, also when another key has taken over in the meantime.
+/// S2 S15 S19: a node without the backup encryption key starts no cluster, and reports which key it needs. With that
+/// key everything is restored, even if a new key has replaced it in the meantime.
 #[test]
 fn encrypted_backups_wait_for_their_key() -> Result<()> {
     let mut cluster = Setup::new("backup_keys", 1).build()?;
@@ -44,8 +44,8 @@ fn encrypted_backups_wait_for_their_key() -> Result<()> {
     cluster.passed(&gate().allow("SnapshotUnreadable", "their key is not given"))
 }
 
-/// S2 S14 S15: the authority of a cluster goes with all its machines, and another one takes its place. Nobody can tell that from another cluster's store: it is refused, and taken over
-/// when somebody says so.
+/// S2 S14 S15: the CA is lost with all machines, and a new CA replaces it. The store then looks like another cluster's,
+/// so the nodes refuse it until an operator passes `--lineage`.
 #[test]
 fn backups_outlive_the_authority() -> Result<()> {
     let mut cluster = Setup::new("authority_lost", 3).store(Store::Bucket).with_keys().build()?;
@@ -74,7 +74,8 @@ fn backups_outlive_the_authority() -> Result<()> {
     cluster.passed(&gate().allow("StoreOwnerMismatch", "the store bears the mark of a lost key"))
 }
 
-/// S3 S14: the record of a cluster is deleted from the store, and all its disks are lost: nothing begins before somebody says that it follows that cluster.
+/// S3 S14: the lineage object is deleted and all disks are lost. No cluster starts until an operator passes
+/// `--lineage`.
 #[test]
 fn a_lost_record_is_made_again_of_the_archives() -> Result<()> {
     let mut cluster = Setup::new("record_lost", 3).archives_every("1h").build()?;
@@ -99,7 +100,7 @@ fn a_lost_record_is_made_again_of_the_archives() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S14 S17: whoever deletes the store of a cluster that runs has it filled again when it is there.
+/// S14 S17: if a running cluster's store is deleted, the cluster repopulates it once the directory exists again.
 #[test]
 fn a_store_that_was_deleted_is_filled_again() -> Result<()> {
     let mut cluster = Setup::new("store_gone", 1).archives_every("1h").build()?;
@@ -122,7 +123,7 @@ fn a_store_that_was_deleted_is_filled_again() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// Every disk is gone, and empty machines take their places.
+/// Wipes every disk, starts the empty machines, and waits for the restore.
 fn reborn(cluster: &mut Cluster, what: &str) -> Result<()> {
     for n in cluster.all() {
         cluster.wipe(n)?;
@@ -131,8 +132,9 @@ fn reborn(cluster: &mut Cluster, what: &str) -> Result<()> {
     cluster.is_whole(what).map(drop)
 }
 
-/// T4 S3 S9: three machines are stopped under writes, one shortly after the other, and their disks are gone: nothing is lost, though the last archive is an hour old.
-/// The same when their power goes: what was written in the last two seconds may be lost, and nothing before.
+/// T4 S3 S9: three machines are stopped in quick succession under writes, and lose their disks. The deltas preserve
+/// every write, although snapshots are taken only hourly. After a power loss instead, only the last two seconds of
+/// writes may be lost.
 #[test]
 fn all_machines_gone_lose_next_to_nothing() -> Result<()> {
     let mut cluster = Setup::new("all_gone", 3).archives_every("1h").build()?;

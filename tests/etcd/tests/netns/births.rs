@@ -9,7 +9,7 @@ use std::time::Duration;
 /// The logged action that starts a bootstrap.
 const BOOTSTRAP: &str = "begin bootstrap of epoch";
 
-/// Exactly one cluster has ever been, and it was born once.
+/// Checks that exactly one cluster has ever existed, and that it was bootstrapped once.
 fn one_birth(cluster: &Cluster) -> Result<()> {
     ensure!(cluster.all().any(|n| cluster.log(n).is_ok_and(|log| log.contains(BOOTSTRAP))), "no bootstrap was logged");
     let ever = cluster.clusters_ever()?;
@@ -24,8 +24,8 @@ fn one_birth(cluster: &Cluster) -> Result<()> {
     Ok(())
 }
 
-/// S1 S2 S8: three nodes that start twenty seconds apart are one cluster, and nothing before all are there. Nobody but clients
-/// writes into it.
+/// S1 S2 S8: three nodes that start twenty seconds apart form one cluster, and only once all are up. e2d writes no keys
+/// into it.
 #[test]
 fn three_nodes_that_start_apart_are_one_cluster() -> Result<()> {
     let mut cluster = Setup::new("start_apart", 3).build()?;
@@ -36,7 +36,7 @@ fn three_nodes_that_start_apart_are_one_cluster() -> Result<()> {
         ensure!(cluster.clusters_ever()?.is_empty(), "{n} of 3 have started an etcd");
     }
     cluster.start(3)?;
-    // With the first archive all is done that belongs to a birth.
+    // The first snapshot is the last step of a bootstrap.
     let (_, archived) = wait_for(PATIENCE, "the first archive", || cluster.newest_archive())?;
     let (_, revision) = cluster.header()?;
     let keys = cluster.etcdctl(&["get", "", "--prefix", "--keys-only"])?;
@@ -46,8 +46,8 @@ fn three_nodes_that_start_apart_are_one_cluster() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S1 S2: three nodes that cannot see one another, and then only some of them, are one cluster when they
-/// can, and none before.
+/// S1 S2: three nodes that are first fully and then partly partitioned form one cluster, and only once the network
+/// heals.
 #[test]
 fn three_nodes_that_do_not_see_each_other_are_one_cluster() -> Result<()> {
     let mut cluster = Setup::new("blind", 3).build()?;
@@ -64,7 +64,7 @@ fn three_nodes_that_do_not_see_each_other_are_one_cluster() -> Result<()> {
         cluster.waits_with(n, "NotEnoughNodes", "2 of 3")?;
     }
     ensure!(cluster.clusters_ever()?.is_empty(), "two of three have started an etcd");
-    // One way first: what one hears of the other may not be enough to be born with it.
+    // Heal one direction first: one-way contact with a node may not be enough to bootstrap with it.
     cluster.network().heal_all()?;
     for other in [1, 2] {
         cluster.network().cut_one_way(other, 3)?;
@@ -76,8 +76,8 @@ fn three_nodes_that_do_not_see_each_other_are_one_cluster() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S1 S2: three nodes, each with a private folder for a store, form nothing. Who sees another lineage in
-/// another's store is refused before anything has started; who claimed waits for it.
+/// S1 S2: three nodes that each use a private directory as their store form no cluster. They detect that the store is
+/// not shared, and exit before any etcd has started.
 #[test]
 fn private_folders_are_no_store() -> Result<()> {
     let mut cluster = Setup::new("private_folders", 3).store(Store::Private).build()?;
@@ -91,9 +91,9 @@ fn private_folders_are_no_store() -> Result<()> {
     cluster.passed(&gate().allow("StoreNotShared", "that is what is shown"))
 }
 
-/// S2 S21: a store that is missing, a file, denied, or that holds a damaged archive or lineage and nothing else, is
-/// not an empty store: no cluster is born over it, each node says why it waits, and the cluster is born
-/// by itself when the store is there.
+/// S2 S21: a store that is missing, is a file, denies access, or has only a corrupt snapshot or lineage object does not
+/// count as empty. No cluster is bootstrapped, and each node reports why it waits. Bootstrap proceeds automatically
+/// once the store is usable.
 #[test]
 fn a_store_in_trouble_is_not_an_empty_store() -> Result<()> {
     let mut cluster = Setup::new("store_trouble", 3).build()?;
@@ -123,7 +123,7 @@ fn a_store_in_trouble_is_not_an_empty_store() -> Result<()> {
     mode(&store, 0o000)?;
     all_wait(&cluster, "StoreAccessDenied", "")?;
 
-    // Filled while nobody can look, so that nobody has seen it empty.
+    // Fill the directory while it is moved away, so that no node sees it empty.
     mode(&store, 0o700)?;
     fs_err::rename(&store, store.with_extension("aside"))?;
     all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
@@ -146,8 +146,8 @@ fn a_store_in_trouble_is_not_an_empty_store() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S2 S21: the store is a share that is not mounted. Its empty mount point is no empty store; the cluster is born when
-/// the share is there.
+/// S2 S21: the store is a network share that is not mounted. Its empty mount point does not count as an empty store,
+/// and bootstrap proceeds once the share is mounted.
 #[test]
 fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
     let mut cluster = Setup::new("mount_point", 3).build()?;
@@ -169,8 +169,8 @@ fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S2 S3 S21: every disk is lost, and the store is away, and then holds only damaged archives: nothing empty
-/// takes its place, the reason is said, and the cluster comes back by itself when the store does.
+/// S2 S3 S21: every disk is lost, and the store is first missing and then has only corrupt snapshots. No empty cluster
+/// starts, the status gives the reason, and the restore proceeds automatically once the store is repaired.
 #[test]
 fn all_disks_lost_and_the_store_away() -> Result<()> {
     let mut cluster = Setup::new("store_away", 3).build()?;
@@ -191,7 +191,7 @@ fn all_disks_lost_and_the_store_away() -> Result<()> {
     ensure!(cluster.damage_archives()? > 0, "there was nothing to damage");
     cluster.tells("cannot decode snapshot")?;
     ensure!(cluster.write().is_err(), "somebody serves");
-    // Somebody had another copy of the archives.
+    // Repair the store from another copy of the snapshots.
     fs_err::remove_dir_all(store.join("archives"))?;
     copy(&away.join("archives"), &store.join("archives"))?;
     cluster.is_whole_without(&before, "when the store is back")?;

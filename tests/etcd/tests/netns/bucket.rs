@@ -4,14 +4,14 @@ use crate::{form_heal_and_come_back, gate};
 use anyhow::{Result, ensure};
 use e2d_tests_etcd::{Setup, Store};
 
-/// S1 S3 S7 S9 S15 S16: the whole life of a cluster, as with a folder.
+/// S1 S3 S7 S9 S15 S16: the bootstrap, power loss and restore scenario, with S3 instead of a directory as the store.
 #[test]
 fn three_nodes_with_a_bucket_form_heal_and_come_back() -> Result<()> {
     form_heal_and_come_back(Setup::new("bucket", 3).store(Store::Bucket))
 }
 
-/// S2 S17 S21: with their disks, machines serve while S3 is away. When every disk is lost as well nothing empty takes their
-/// place: they say what they wait for, and come back by themselves when S3 does.
+/// S2 S17 S21: machines with intact disks start and serve while S3 is down. If every disk is lost too, no empty cluster
+/// starts: the nodes report what they wait for, and restore automatically when S3 returns.
 #[test]
 fn a_bucket_that_is_away_is_missed_only_without_disks() -> Result<()> {
     let mut cluster = Setup::new("bucket_away", 3).store(Store::Bucket).build()?;

@@ -7,7 +7,8 @@ use e2d_tests_etcd::{Cluster, PATIENCE, Setup, mode};
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-/// Gives each of these machines a program that tells of the cloud, where each is called `i-N`, and is gone when there is a file of that name.
+/// Gives each of these machines a fake `--cloud-program`, and starts the cluster. The script calls machine N `i-N`, and
+/// reports it as terminated if a file of that name exists.
 fn ask_the_cloud(cluster: &mut Cluster, machines: RangeInclusive<u8>, more: &[&str]) -> Result<()> {
     let folder = cluster.folder().to_owned();
     for n in machines {
@@ -29,7 +30,7 @@ fn ask_the_cloud(cluster: &mut Cluster, machines: RangeInclusive<u8>, more: &[&s
     })
 }
 
-/// The cloud ends a machine, and its disk with it.
+/// Terminates a machine: powers it off, wipes its disk, and makes the cloud program report it as gone.
 fn end(cluster: &mut Cluster, n: u8) -> Result<()> {
     cluster.power_off(n)?;
     cluster.wipe(n)?;
@@ -44,7 +45,7 @@ fn votes(cluster: &Cluster, number: usize) -> Result<()> {
     })
 }
 
-/// S12: a machine that the cloud has ended is no voter any more, long before its silence would prove that.
+/// S12: a machine that the cloud reports as terminated is removed long before `--health-check-timeout` expires.
 #[test]
 fn a_machine_that_the_cloud_has_ended_is_removed() -> Result<()> {
     let mut cluster = Setup::new("ended", 3).silence("1h").build()?;
@@ -54,8 +55,8 @@ fn a_machine_that_the_cloud_has_ended_is_removed() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S12: two of three machines are ended under writes, and others take their places, at other addresses: the cloud's word is proof enough, nobody is needed, and
-/// nothing is lost that the third has.
+/// S3 S12: two of three machines are terminated under writes, and replaced at other addresses. The cloud's report is
+/// sufficient evidence, so quorum is recovered without an operator, and no write that the survivor has is lost.
 #[test]
 fn new_machines_follow_a_majority_that_the_cloud_has_ended() -> Result<()> {
     let mut cluster = Setup::new("ended_two", 3).spares(2).silence("1h").archives_every("1h").build()?;

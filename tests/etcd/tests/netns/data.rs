@@ -6,8 +6,8 @@ use e2d_testkit::{EtcdVersion, wait_for};
 use e2d_tests_etcd::{BOUND_BY_MODES, PATIENCE, Setup, copy, flip_a_byte, mode, truncate};
 use std::time::Duration;
 
-/// S3 S6 S22: what plain etcd 3.4 holds, on one machine and on three that serve, is taken over one machine after the other: it
-/// is served as it is, by the members that it has, and is kept alive from then on.
+/// S3 S6 S22: e2d adopts a running plain etcd 3.4 cluster of one or three members, one machine at a time. The data and
+/// members stay the same, and e2d supervises them from then on.
 #[test]
 fn plain_etcd_is_adopted() -> Result<()> {
     for size in [1, 3] {
@@ -16,7 +16,7 @@ fn plain_etcd_is_adopted() -> Result<()> {
         let members = cluster.is_whole("under plain etcd")?;
         let (id, _) = cluster.header()?;
         cluster.start_writing();
-        // One machine after the other; beside its etcd, which runs, e2d does not start.
+        // Migrate one machine at a time. e2d refuses to start while the plain etcd is still running.
         for (n, etcd) in (1..).zip(&mut plain) {
             cluster.start(n)?;
             let status = cluster.ends(n)?;
@@ -43,7 +43,7 @@ fn plain_etcd_is_adopted() -> Result<()> {
     Ok(())
 }
 
-/// S6 S22: an older etcd on the data of a newer one is refused, and the data is as it was.
+/// S6 S22: e2d refuses to run an older etcd on the data of a newer one, and leaves the data unchanged.
 #[test]
 fn data_of_a_newer_etcd_is_refused() -> Result<()> {
     use EtcdVersion::{V3_4, V3_5, V3_6, V3_7};
@@ -69,8 +69,8 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
     Ok(())
 }
 
-/// S3 S6 S11 S22: a member whose log or database is damaged does not come back with it. Its data is kept aside, and
-/// a quorum fills it again.
+/// S3 S6 S11 S22: a member with a corrupt WAL or database does not restart on it. Its data is quarantined, and it
+/// resyncs from the quorum.
 #[test]
 fn damaged_data_is_filled_again() -> Result<()> {
     let mut cluster = Setup::new("damaged", 3).build()?;
@@ -97,8 +97,8 @@ fn damaged_data_is_filled_again() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S6 S21: files of etcd's that e2d may not read, as another user leaves them, are not damaged: nothing is given up, the file is
-/// named, and the member goes on as who it was when they may be read.
+/// S6 S21: etcd files that e2d has no permission to read, such as another user's, do not count as corrupt. Nothing is
+/// quarantined, the status names the file, and the member resumes with the same ID once the permissions are fixed.
 #[test]
 fn data_that_may_not_be_read_is_not_damaged() -> Result<()> {
     let mut cluster = Setup::new("forbidden", 3).build()?;
@@ -120,7 +120,7 @@ fn data_that_may_not_be_read_is_not_damaged() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S6 S21: the only copy of the data is damaged: it is kept as it is, and that is said.
+/// S6 S21: if the only copy of the data is corrupt, e2d leaves it in place and reports `DataCorrupt`.
 #[test]
 fn the_only_data_is_kept_however_damaged() -> Result<()> {
     let mut cluster = Setup::new("only_data", 1).build()?;
@@ -136,7 +136,7 @@ fn the_only_data_is_kept_however_damaged() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S11: a disk that is set back to an older copy of itself never speaks under its old identity.
+/// S3 S11: a disk that is rolled back to an older copy never runs under its old member ID.
 #[test]
 fn a_disk_that_went_back_is_somebody_else() -> Result<()> {
     let mut cluster = Setup::new("went_back", 3).build()?;
@@ -162,8 +162,8 @@ fn a_disk_that_went_back_is_somebody_else() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S6 S21: the only disk is set back to a copy that is older than its backups. Nothing is served from it and nothing of it is
-/// given up: a person moves it away, and what was backed up is there.
+/// S3 S6 S21: a single node's disk is rolled back to a copy that is older than its backups. e2d neither serves nor
+/// discards that data. Once an operator moves it away, the backups are restored.
 #[test]
 fn a_lone_disk_that_is_older_than_its_store_waits_for_a_person() -> Result<()> {
     let mut cluster = Setup::new("older_than_store", 1).build()?;
@@ -192,8 +192,8 @@ fn a_lone_disk_that_is_older_than_its_store_waits_for_a_person() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S6 S21: two of three disks are set back to older copies, and together they would be a quorum. They ask the third, and
-/// nothing is served that is older than what was acknowledged; with one of the true disks all goes on.
+/// S3 S6 S21: two of three disks, enough for a quorum, are rolled back to older copies. Their startup check with the
+/// third node detects that, so they never serve stale data. The cluster recovers when one of the current disks returns.
 #[test]
 fn two_disks_that_went_back_are_no_quorum() -> Result<()> {
     let mut cluster = Setup::new("two_went_back", 3).build()?;
@@ -236,8 +236,8 @@ fn two_disks_that_went_back_are_no_quorum() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S1 S11: the copy of a machine's disk starts on another machine before its original does. It starts no etcd, and its
-/// original is the member that it was.
+/// S1 S11: a clone of a machine's disk boots on another machine before the original does. The clone starts no etcd, and
+/// the original keeps its member ID.
 #[test]
 fn a_copy_that_starts_first_is_not_the_member() -> Result<()> {
     let mut cluster = Setup::new("copy_first", 3).spares(1).build()?;
@@ -264,7 +264,7 @@ fn a_copy_that_starts_first_is_not_the_member() -> Result<()> {
     cluster.passed(&gate().allow("GossipDuplicateNode", "that is what is shown"))
 }
 
-/// S1 S11: a copy of a machine's disk on another machine starts no second etcd, and the original is not disturbed.
+/// S1 S11: a clone of a machine's disk on another machine starts no second etcd, and does not disturb the original.
 #[test]
 fn a_cloned_machine_is_not_two_members() -> Result<()> {
     let mut cluster = Setup::new("cloned", 3).spares(1).build()?;

@@ -11,7 +11,7 @@ const PAUSE: &str = include_str!("../../../../docs/e2d/pause-resume.md");
 const LOST: &str = include_str!("../../../../docs/runbooks/quorum-loss.md");
 const BACK: &str = include_str!("../../../../docs/runbooks/point-in-time-restore.md");
 
-/// All machines are gone, and empty ones take their places.
+/// Replaces every machine with one that has an empty disk.
 fn replace_all(cluster: &mut Cluster) -> Result<()> {
     for n in cluster.all() {
         cluster.unplug(n)?;
@@ -20,7 +20,8 @@ fn replace_all(cluster: &mut Cluster) -> Result<()> {
     cluster.start_all()
 }
 
-/// T7 S3 S9 S14: a cluster that is paused under writes has lost nothing when it goes on, be it on its disks or, when those are gone, from the store.
+/// T7 S3 S9 S14: a cluster that is paused under writes loses none of them, whether it resumes from its disks or, after
+/// they are wiped, from the store.
 #[test]
 fn a_pause_keeps_everything() -> Result<()> {
     let mut cluster = Setup::new("paused", 3).archives_every("1h").build()?;
@@ -49,7 +50,7 @@ fn a_pause_keeps_everything() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// Two of three machines lose their disks under writes, and are replaced.
+/// Starts the cluster and a writer, and then restarts two of the three machines with empty disks.
 fn lose_two(cluster: &mut Cluster) -> Result<()> {
     cluster.start_all()?;
     cluster.is_whole("at birth")?;
@@ -63,7 +64,8 @@ fn lose_two(cluster: &mut Cluster) -> Result<()> {
     cluster.start(3)
 }
 
-/// S3: two of three disks are wiped, and nobody is needed: the third has all that was acknowledged.
+/// S3: with `--quorum-loss-policy auto`, the loss of two of three disks needs no operator, and the survivor preserves
+/// every acknowledged write.
 #[test]
 fn two_lost_disks_of_three_lose_nothing() -> Result<()> {
     let mut cluster = Setup::new("two_lost", 3).archives_every("1h").build()?;
@@ -76,7 +78,7 @@ fn two_lost_disks_of_three_lose_nothing() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S21: the same where a person decides.
+/// S3 S21: after two of three disks are lost, an operator follows the quorum loss runbook, and no write is lost.
 #[test]
 fn a_lost_majority_is_recovered_by_order() -> Result<()> {
     let mut cluster = Setup::new("recovered", 3).archives_every("1h").build()?;
@@ -97,7 +99,7 @@ fn a_lost_majority_is_recovered_by_order() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S21: the same where there was no store: the survivors are given one.
+/// S3 S21: a cluster without a backup store recovers from quorum loss once its nodes are restarted with one.
 #[test]
 fn a_lost_majority_without_a_store_is_given_one() -> Result<()> {
     let mut cluster = Setup::new("given_a_store", 3).store(Store::None).archives_every("1h").build()?;
@@ -118,7 +120,8 @@ fn a_lost_majority_without_a_store_is_given_one() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S9 S14: a cluster goes back to an instant, and what it held after that is kept.
+/// S9 S14: a point-in-time restore keeps the writes from before that time and bumps the revision. Inspecting the
+/// backups first does not affect the cluster.
 #[test]
 fn a_cluster_goes_back() -> Result<()> {
     let mut cluster = Setup::new("goes_back", 3).archives_every("1h").build()?;
@@ -126,7 +129,7 @@ fn a_cluster_goes_back() -> Result<()> {
     cluster.is_whole("at birth")?;
     cluster.serves("before")?;
     let kept = cluster.newest();
-    // What is recorded each second is known to the second.
+    // Deltas are written once per second, so restore times have a resolution of one second.
     cluster.lasts(Duration::from_secs(3));
     let instant = Timestamp::now().to_string();
     cluster.lasts(Duration::from_secs(2));

@@ -7,16 +7,15 @@ use e2d_tests_etcd::{Cluster, PATIENCE, Setup, copy};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-/// How long a cut lasts: longer than an election of etcd's and a suspicion of gossip's.
+/// How long a partition lasts. It exceeds both etcd's election timeout and gossip's suspicion timeout.
 const CUT: Duration = Duration::from_secs(4);
-/// How long a frozen machine does nothing.
 const FREEZE: Duration = Duration::from_mins(1);
-/// For how long both witnesses must have heard nothing (`--health-check-timeout`).
+/// How long both gossip and etcd must have lost contact with a member before it is removed.
 const SILENCE: Duration = Duration::from_secs(10);
 
-/// S1 S3 S4 S6 S7 S9 S11 S12 S13 S16: whatever happens to three machines, nothing acknowledged is lost while a
-/// quorum of disks survives, nothing older than the last archive otherwise, revisions never go back,
-/// and all ends healthy with nobody's help.
+/// S1 S3 S4 S6 S7 S9 S11 S12 S13 S16: three machines go through power losses, partitions, a freeze and disk losses. No
+/// acknowledged write is lost while a quorum of disks survives, and otherwise none that is in the last snapshot.
+/// Revisions never decrease, and the cluster heals without an operator.
 #[test]
 fn three_nodes_under_every_fault() -> Result<()> {
     let mut cluster = Setup::new("every_fault", 3).version(EtcdVersion::of_long_stories()?).build()?;
@@ -70,7 +69,7 @@ fn three_nodes_under_every_fault() -> Result<()> {
     loses_every_disk(&mut cluster, &before)?;
     ensure!(cluster.header()?.0 != id, "a new epoch is another cluster");
 
-    // A disk of the former epoch is found again, on its own machine.
+    // A disk from the previous epoch reappears on its original machine.
     let reborn = cluster.voters()?;
     let written = cluster.archives_of(1)?;
     cluster.power_off(3)?;
@@ -86,8 +85,8 @@ fn three_nodes_under_every_fault() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S6 S12: a member that either witness hears is not dead, however long the other has heard nothing: not by a cut between
-/// the leader and one other, nor of etcd's port alone, nor of gossip's.
+/// S6 S12: a member is not removed while either gossip or etcd reaches it, even past the failure timeout. The cases are
+/// a partition from the leader only, a blocked etcd peer port, and a blocked gossip port.
 #[test]
 fn who_is_heard_by_somebody_is_not_evicted() -> Result<()> {
     let mut cluster = Setup::new("heard", 3).version(EtcdVersion::of_long_stories()?).build()?;
@@ -108,7 +107,7 @@ fn who_is_heard_by_somebody_is_not_evicted() -> Result<()> {
         }
         cluster.lasts(SILENCE * 3 / 2);
         cluster.serves(what)?;
-        // Who is cut off cannot say.
+        // Retry, because the request may go to the partitioned member, which cannot answer it.
         let voters = wait_for(PATIENCE, "somebody to list the members", || cluster.voters())?;
         ensure!(voters == born, "with {what}: {voters:x?} of {born:x?}");
         cluster.network().heal_all()?;
@@ -118,8 +117,8 @@ fn who_is_heard_by_somebody_is_not_evicted() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S4 S8 S9 S10 S11 S13: five machines, of which two are killed, cut off, and wiped at a time: the
-/// other three serve, nothing acknowledged is lost, and all ends healthy with nobody's help.
+/// S3 S4 S8 S9 S10 S11 S13: two of five machines at a time are killed, partitioned or wiped. The other three keep
+/// serving, no acknowledged write is lost, and the cluster heals without an operator.
 #[test]
 fn five_nodes_with_two_killed() -> Result<()> {
     let mut cluster = Setup::new("five", 5).version(EtcdVersion::of_long_stories()?).build()?;
@@ -162,8 +161,8 @@ fn five_nodes_with_two_killed() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// Every machine loses its disk. What is there afterwards, of other members than `before`, is all that was archived, but for
-/// what clients hold for the time being, and with the marker of the restore.
+/// Wipes every disk, and checks the restored cluster. It must have none of the members in `before`, every write from
+/// the latest snapshot, and no key under `/_e2d` except the restore marker.
 fn loses_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>) -> Result<()> {
     wait_for(PATIENCE, "a volatile key", || cluster.etcdctl(&["put", "/_e2d/volatile", "x"]))?;
     cluster.serves("after a volatile key")?;
@@ -186,7 +185,7 @@ fn loses_every_disk(cluster: &mut Cluster, before: &BTreeSet<u64>) -> Result<()>
     cluster.lost_nothing("that was archived")
 }
 
-/// These machines lose power, all at once, and get it back. Their disks stay.
+/// Powers these machines off together and back on, with their disks intact.
 fn power_cut(cluster: &mut Cluster, machines: &[u8]) -> Result<()> {
     let what = format!("after {machines:?} lost power");
     for &n in machines {
@@ -202,7 +201,8 @@ fn power_cut(cluster: &mut Cluster, machines: &[u8]) -> Result<()> {
     cluster.lost_nothing(&what)
 }
 
-/// The cluster serves while the network is cut, and is whole when it is mended.
+/// Checks that the cluster serves during the current partition, then heals the network and waits until the cluster is
+/// healthy.
 fn lives_through(cluster: &mut Cluster, what: &str) -> Result<()> {
     cluster.lasts(CUT);
     cluster.serves(what)?;

@@ -8,7 +8,8 @@ use e2d_tests_etcd::{BOUND_BY_MODES, Cluster, PATIENCE, Setup, Wrong, mode};
 use jiff::SignedDuration;
 use std::time::Duration;
 
-/// S22: without an etcd, or with something else in its place, `run` ends with 78 and says what to install.
+/// S22: if the etcd binary is missing, not executable or unsupported, `e2d run` exits with 78 and reports what to
+/// install.
 #[test]
 fn a_wrong_etcd_is_refused() -> Result<()> {
     let mut cluster = Setup::new("wrong_etcd", 1).build()?;
@@ -27,9 +28,9 @@ fn a_wrong_etcd_is_refused() -> Result<()> {
     cluster.passed(&LogGate::new())
 }
 
-/// S18 S22: certificates that are not there, have expired, that another authority has signed or one that has expired, that
-/// are for clients alone, or whose key is another's, are refused with 78 before anything starts; so is a peer's for another
-/// machine. A server's for another name is said to be one: clients may know the machine by it.
+/// S18 S22: e2d exits with 78 before starting etcd if a certificate is missing, expired, signed by another or an
+/// expired CA, valid only for clients, or does not match its key. So it does for a peer certificate with another
+/// machine's SAN. A server certificate with another SAN only causes a warning, because clients may use that name.
 #[test]
 fn wrong_certificates_are_refused() -> Result<()> {
     let mut cluster = Setup::new("wrong_certificates", 1).with_keys().spares(1).build()?;
@@ -67,8 +68,8 @@ fn wrong_certificates_are_refused() -> Result<()> {
     cluster.passed(&gate().allow(told, "it is another machine's"))
 }
 
-/// S13 S22: a clock that is behind its certificates, as it may be after a start, ends e2d with 75: it is started again until the
-/// clock is set.
+/// S13 S22: if the clock is earlier than the certificates' validity, as it may be just after boot, e2d exits with 75 so
+/// that it is restarted until the clock is set.
 #[test]
 fn a_clock_behind_the_certificates_may_be_set() -> Result<()> {
     let mut cluster = Setup::new("early", 1).with_keys().build()?;
@@ -84,8 +85,8 @@ fn a_clock_behind_the_certificates_may_be_set() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S18 S22: one member of three has a certificate that has expired: it alone is refused, the others serve, and with a good one
-/// it is the member it was.
+/// S18 S22: if one of three members has an expired certificate, only that node refuses to start. The others serve, and
+/// it resumes with the same member ID once its certificate is valid.
 #[test]
 fn a_wrong_certificate_stops_its_own_machine_alone() -> Result<()> {
     let mut cluster = Setup::new("one_wrong_certificate", 3).with_keys().build()?;
@@ -101,8 +102,9 @@ fn a_wrong_certificate_stops_its_own_machine_alone() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S4 S18 S21: all certificates of a cluster expire while it runs. Which, is said; no etcd is stopped and nobody removed, but
-/// who dies meets nobody; with new ones all go on as who they were, without a stop.
+/// S3 S4 S18 S21: all certificates of a running cluster expire. The status names them, and e2d neither stops an etcd
+/// nor removes a member, although a restarted etcd cannot reach its peers. After renewal, the same members continue
+/// without a restart.
 #[test]
 fn certificates_that_expire_are_renewed_without_a_stop() -> Result<()> {
     let mut cluster = Setup::new("expiring", 3).with_keys().build()?;
@@ -139,7 +141,7 @@ fn certificates_that_expire_are_renewed_without_a_stop() -> Result<()> {
     cluster.passed(&gate().allow("PeerCertificateRejected", "the restarted etcd meets expired certificates"))
 }
 
-/// The e2d of the first machine ends with 78, and has said this.
+/// Starts machine 1, and checks that e2d exits with 78 and logs this reason code and text.
 fn refused(cluster: &mut Cluster, code: &str, why: &str) -> Result<()> {
     cluster.start(1)?;
     let status = cluster.ends(1)?;
@@ -151,8 +153,8 @@ fn refused(cluster: &mut Cluster, code: &str, why: &str) -> Result<()> {
     Ok(())
 }
 
-/// S3 S17 S21: a store that is full, and then one that may only be read, costs backups and nothing else: an etcd that dies
-/// starts again beside either. It is said, and the backups go on by themselves.
+/// S3 S17 S21: a full or read-only store stops only the backups, and a crashed etcd still restarts. The status reports
+/// the error, and backups resume automatically.
 #[test]
 fn a_store_that_takes_nothing_stops_no_etcd() -> Result<()> {
     let mut cluster = Setup::new("full_store", 1).build()?;
@@ -182,7 +184,7 @@ fn a_store_that_takes_nothing_stops_no_etcd() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// Waits until a write of now lies in a backup.
+/// Waits until the status reports a snapshot with the latest acknowledged write.
 fn another_backup(cluster: &Cluster) -> Result<()> {
     let newest = cluster.newest();
     wait_for(PATIENCE, &format!("a backup of revision {newest}"), || -> Result<()> {
@@ -193,8 +195,8 @@ fn another_backup(cluster: &Cluster) -> Result<()> {
     })
 }
 
-/// S3 S21: a member whose data disk is full stops, and says why; the others serve; it goes on by itself when there is
-/// room, as who it was.
+/// S3 S21: a member whose data disk is full stops and reports why, while the others serve. It resumes automatically,
+/// with the same member ID, once space is freed.
 #[test]
 fn a_full_data_disk_heals_when_there_is_room() -> Result<()> {
     let mut cluster = Setup::new("full_disk", 3).build()?;
@@ -217,8 +219,8 @@ fn a_full_data_disk_heals_when_there_is_room() -> Result<()> {
     cluster.passed(&gate)
 }
 
-/// S3 S13 S21: a new disk has no room for the database, and then none for what a tool makes of it. It is said what is missing, and when there is room the machine
-/// comes back by itself.
+/// S3 S13 S21: a new disk is first too small for the database, and then too small for the restore tool's output. The
+/// status reports the shortage, and the restore proceeds automatically once there is enough space.
 #[test]
 fn a_restore_waits_for_room() -> Result<()> {
     let mut cluster = Setup::new("no_room", 1).build()?;
@@ -240,7 +242,7 @@ fn a_restore_waits_for_room() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S22: a data directory that may only be read is refused by name, and what is in it is as it was.
+/// S3 S22: e2d refuses a read-only data directory, names it in the error, and leaves its contents unchanged.
 #[test]
 fn a_data_disk_that_may_only_be_read_is_refused() -> Result<()> {
     let mut cluster = Setup::new("read_only", 3).build()?;
@@ -260,8 +262,8 @@ fn a_data_disk_that_may_only_be_read_is_refused() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S6: the data disks of all machines are not mounted when they start. Empty mount points are no empty disks: nothing
-/// is restored over them, and all serve with their data when the disks are there.
+/// S3 S6: all machines start without their data disks mounted. The empty mount points do not count as empty disks, so
+/// nothing is restored. The members serve their original data once the disks are mounted.
 #[test]
 fn unmounted_disks_are_not_empty_disks() -> Result<()> {
     let mut cluster = Setup::new("unmounted", 3).build()?;
@@ -292,8 +294,8 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S6 S21: a machine is told what its data disk is known by. While that is not there, nothing is started, made or
-/// given up, and it is said; when it is there the machine goes on as who it was.
+/// S3 S6 S21: while the path in `--data-disk` does not exist, e2d starts, creates and discards nothing, and logs why.
+/// The member resumes with the same ID once the path appears.
 #[test]
 fn a_data_disk_that_is_named_is_waited_for() -> Result<()> {
     let mut cluster = Setup::new("named_disk", 3).build()?;
@@ -321,8 +323,8 @@ fn a_data_disk_that_is_named_is_waited_for() -> Result<()> {
     cluster.passed(&gate().allow("DataDiskMissing", "it is not there"))
 }
 
-/// S3 S21: a machine is told on which device its data lies, and sees no disks in `/dev`, as its unit has it. It waits for
-/// the device to be mounted, and another one is not it.
+/// S3 S21: `--data-disk` names a device, but `/dev` has no block devices, as under the systemd unit. e2d waits until
+/// that device is mounted, and does not accept another one.
 #[test]
 fn a_data_disk_is_known_without_its_node() -> Result<()> {
     let mut cluster = Setup::new("device", 1).build()?;
@@ -348,8 +350,8 @@ fn a_data_disk_is_known_without_its_node() -> Result<()> {
     cluster.passed(&gate().allow(waiting, "it is not there"))
 }
 
-/// S3 S4 S12: the clock of one e2d after the other jumps a day ahead, then a day back. Nobody is taken for dead, and
-/// backups go on.
+/// S3 S4 S12: each e2d's wall clock in turn jumps a day ahead, and then a day behind. No member is removed, and backups
+/// continue.
 #[test]
 fn a_clock_that_jumps_by_a_day_changes_nothing() -> Result<()> {
     let mut cluster = Setup::new("clock", 3).build()?;

@@ -5,8 +5,8 @@ use anyhow::{Result, ensure};
 use e2d_testkit::wait_for;
 use e2d_tests_etcd::{PATIENCE, Setup, Store};
 
-/// S3 S17: an e2d that is killed takes no etcd with it. The next one adopts the server that runs, and
-/// starts it again when it dies.
+/// S3 S17: etcd keeps running when its e2d is killed. The next e2d adopts the running server, and restarts it when it
+/// dies.
 #[test]
 fn etcd_outlives_its_e2d() -> Result<()> {
     let mut cluster = Setup::new("e2d_dies", 3).build()?;
@@ -33,8 +33,8 @@ fn etcd_outlives_its_e2d() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S4: a leader that is told to stop hands its leadership over first, stops its etcd in order, and
-/// ends with 0. It comes back as who it was.
+/// S3 S4: on SIGTERM, a leader transfers leadership, stops its etcd gracefully and exits with 0. It restarts with the
+/// same member ID.
 #[test]
 fn a_leader_that_stops_hands_over() -> Result<()> {
     let mut cluster = Setup::new("hand_over", 3).build()?;
@@ -56,8 +56,8 @@ fn a_leader_that_stops_hands_over() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S3 S17: all machines lose power, and when it is back there is no store and no DNS. They know one another by the
-/// addresses on their disks and serve with what they have, as who they were; so does the next that is alone in it.
+/// S3 S17: all machines lose power, and boot without the store or DNS. They find each other by the addresses on their
+/// disks, and serve as the same members. A single machine that restarts afterwards does so too.
 #[test]
 fn intact_disks_need_neither_store_nor_dns() -> Result<()> {
     let mut cluster = Setup::new("no_store_no_dns", 3).named().build()?;
@@ -81,8 +81,8 @@ fn intact_disks_need_neither_store_nor_dns() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S1 S2 S3 S10 S11: without any store: two of three wait; three are born by their vows as one cluster, a
-/// lost disk is replaced, and after a power cut of all of them all is there.
+/// S1 S2 S3 S10 S11: without a store, two of three nodes wait, and three bootstrap one cluster by vote. A lost disk is
+/// replaced, and a power loss of all machines loses no writes.
 #[test]
 fn three_nodes_without_a_store() -> Result<()> {
     let mut cluster = Setup::new("storeless", 3).store(Store::None).build()?;

@@ -80,7 +80,7 @@ mod slow {
         cluster.passed(&crate::gate())
     }
 
-    /// The query of every panel, with Grafana's variables expanded.
+    /// Returns the query of every panel, with Grafana's variables expanded.
     fn dashboard_queries() -> Result<Vec<String>> {
         let text = read("deploy/grafana/e2d.json")?.replace("$cluster", "test").replace("$__rate_interval", "5m");
         let dashboard: Value = serde_json::from_str(&text)?;
@@ -94,7 +94,7 @@ mod slow {
         Ok(queries)
     }
 
-    /// The selectors of e2d metrics, except for the quota forecast, which a new cluster does not report.
+    /// Returns the selectors of e2d metrics, except for the quota forecast, which a new cluster does not report.
     fn rule_selectors(rules: &str) -> impl Iterator<Item = &str> {
         let words = rules.split([' ', '\n', '(', ')', '[']);
         words.filter(|word| word.starts_with("e2d_") && *word != "e2d_database_full_seconds")

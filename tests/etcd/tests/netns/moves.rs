@@ -9,21 +9,21 @@ use serde_json::Value;
 
 const OLD_CLUSTERS: &str = include_str!("../../../../docs/e2d/migration.md");
 
-/// What the program before backed up, and what was in it.
+/// Returns the path of a Go e2d fixture: a backup, its CA key or its expected contents.
 fn old(file: &str) -> String {
     format!("{}/../../e2d/backup/tests/data/old-encrypted/{file}", env!("CARGO_MANIFEST_DIR"))
 }
 
 const BACKUP: &str = "etcd.snapshot.1795339755";
 
-/// The newest backup of the program before lies where it left it, with its pointer.
+/// Puts a Go e2d backup into the store, and calls `point` to create its `LATEST` pointer.
 fn leave_backup(cluster: &Cluster, point: impl Fn(&Utf8Path) -> std::io::Result<()>) -> Result<()> {
     let store = cluster.folder().join("store");
     fs_err::copy(old(BACKUP), store.join(BACKUP))?;
     Ok(point(&store.join("etcd.snapshot.LATEST"))?)
 }
 
-/// The keys outside of `/_e2d/`, as etcdctl prints them.
+/// Parses `etcdctl`'s JSON output, and returns the keys outside `/_e2d/`.
 fn keys(printed: &str) -> Result<Vec<Value>> {
     let printed: Value = serde_json::from_str(printed)?;
     let kvs = printed["kvs"].as_array().context("no keys")?;
@@ -31,8 +31,9 @@ fn keys(printed: &str) -> Result<Vec<Value>> {
     Ok(kvs.iter().filter(is_theirs).cloned().collect())
 }
 
-/// S1 S3 S6 S22: three members that the program before made, with its names, its token, its own keys and its backups beside them, stop at once, and e2d starts on
-/// their disks: they are the members they were, under its names, nothing is lost, and the lineage is theirs.
+/// S1 S3 S6 S22: three members with Go e2d's member names, token, internal keys and backups are killed together, and
+/// e2d starts on their disks. They keep their member IDs, take e2d's member names, lose no writes, and are adopted as a
+/// new lineage.
 #[test]
 fn the_disks_of_the_program_before_go_on() -> Result<()> {
     let mut cluster = Setup::new("old_disks", 3).version(EtcdVersion::V3_4).with_keys().build()?;
@@ -46,7 +47,7 @@ fn the_disks_of_the_program_before_go_on() -> Result<()> {
     for _ in 0..20 {
         cluster.serves("under the program before")?;
     }
-    // It heeds no signal, so that nothing of it ends in order.
+    // Go e2d handles no signals, so its etcd never shuts down gracefully.
     for etcd in &mut plain {
         etcd.kill()?;
     }
@@ -69,7 +70,8 @@ fn the_disks_of_the_program_before_go_on() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// Every key of the old backup is there, as it was, and of its program's own nothing but the mark of a restore.
+/// Checks that every key of the Go e2d backup was imported unchanged, and that only the restore marker remains under
+/// `/_e2d`.
 fn holds_everything(cluster: &Cluster) -> Result<()> {
     let found = keys(&cluster.etcdctl(&["get", "", "--prefix", "-w", "json"])?)?;
     let expected = keys(&fs_err::read_to_string(old("expected.json"))?)?;
@@ -80,8 +82,8 @@ fn holds_everything(cluster: &Cluster) -> Result<()> {
     Ok(())
 }
 
-/// S1 S2 S7 S9 S19: three empty machines with the keys that they had before are told to import: one takes over the encrypted backup that lies in the
-/// bucket, all begin with it, and no key is missing. What it makes of it is encrypted too.
+/// S1 S2 S7 S9 S19: three empty machines with the original CA key run with `--import`. One converts the encrypted Go
+/// e2d backup in the bucket, all restore from it, and no etcd key is missing. The converted snapshot is encrypted too.
 #[test]
 fn three_nodes_begin_with_the_last_backup_of_the_program_before() -> Result<()> {
     let authority = old("ca.key");
@@ -111,7 +113,8 @@ fn three_nodes_begin_with_the_last_backup_of_the_program_before() -> Result<()> 
     cluster.passed(&gate())
 }
 
-/// S2 S7 S9 S21: the same by hand, and the way back, as the runbook says.
+/// S2 S7 S9 S21: an operator follows the migration guide to import a Go e2d backup, and then to export one for a
+/// rollback.
 #[test]
 fn a_cluster_moves_over_and_back_by_hand() -> Result<()> {
     let mut cluster = Setup::new("by_hand", 3).archives_every("1h").build()?;

@@ -28,7 +28,8 @@ fn lineage(cluster: &Cluster) -> Result<String> {
     Ok(fs_err::read_to_string(cluster.folder().join("store/lineage"))?)
 }
 
-/// Production's e2d is frozen, so it cannot answer. Its etcd keeps acknowledging writes after the rehearsal's restore.
+/// Lets the rehearsal take over the lineage. Production's e2d is frozen, so it cannot answer the challenge, while its
+/// etcd keeps acknowledging writes after the rehearsal's restore.
 fn take_over(production: &mut Cluster, rehearsal: &mut Cluster) -> Result<()> {
     production.all().try_for_each(|n| production.e2d(n)?.freeze())?;
     rehearsal.start_all()?;
@@ -52,7 +53,8 @@ fn an_idle_cluster_blocks_the_rehearsal() -> Result<()> {
     for request in [&["recover", "--yes"][..], &["resume"]] {
         ensure!(rehearsal.verb(1, request).is_err(), "the rehearsal accepted {request:?}");
     }
-    // The answer holds while production restarts, which records its shutdown.
+    // Production's answer to the challenge still counts while it restarts, although the restart records a graceful
+    // shutdown.
     production.stop_all(Duration::ZERO)?;
     rehearsal.lasts(Duration::from_secs(7));
     production.start_all()?;

@@ -44,7 +44,7 @@ fn has_voters(cluster: &mut Cluster, count: usize) -> Result<()> {
     cluster.lost_nothing(&format!("with {count} voters"))
 }
 
-/// A single member moves to a spare, and its node stays out.
+/// Draining a single member moves it to a spare, and the drained node does not rejoin.
 #[test]
 fn drain_replaces_the_only_member() -> Result<()> {
     let mut cluster = single("drain_single", 2)?;
@@ -94,7 +94,8 @@ mod slow {
         cluster.passed(&gate())
     }
 
-    /// S3 S10: each path, with a restart, a replacement, a restore from zero and a drain in between.
+    /// S3 S10: the cluster grows from 1 to 3 to 5 and shrinks back, with a drain, a restart, a replacement and a
+    /// restore onto empty disks in between.
     #[test]
     fn size_survives_restart_replacement_and_restore() -> Result<()> {
         let [grow, shrink, drain, undo, ..] = blocks(RUNBOOK)[..] else { bail!("the runbook has changed") };
@@ -129,7 +130,7 @@ mod slow {
         cluster.passed(&gate())
     }
 
-    /// S3 S4: each path finishes although a machine loses power while the number of voters is even.
+    /// S3 S4: every resize and drain finishes although a machine loses power while the number of voters is even.
     #[test]
     fn resize_and_drain_finish_after_a_node_is_killed() -> Result<()> {
         let mut cluster = single("resize_killed", 5)?;

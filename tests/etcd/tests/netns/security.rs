@@ -6,11 +6,11 @@ use e2d_testkit::{Signal, wait_for};
 use e2d_tests_etcd::{Cluster, PATIENCE, Setup, key_file};
 use std::time::Duration;
 
-/// How much an e2d may grow under garbage, in kB.
+/// How much e2d's resident memory may grow while it receives garbage, in kB.
 const GROWTH_KB: u64 = 32 * 1024;
 
-/// S18: three nodes with keys. etcd takes mutual TLS, from clients and from peers; a stranger without a
-/// key, or with another one, meets nobody, and nobody notices.
+/// S18: with TLS, etcd requires a trusted certificate from both clients and peers. A node with no keys, or with another
+/// CA's, sees no gossip peers, and no member sees it.
 #[test]
 fn a_stranger_meets_nobody() -> Result<()> {
     let mut cluster = Setup::new("stranger", 3).with_keys().spares(1).build()?;
@@ -44,12 +44,12 @@ fn a_stranger_meets_nobody() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S18: what was said on the wire, by UDP and TCP, is not readable, and played again it tells nothing, neither to those who
-/// heard it nor to those who have started since: who is off stays off.
+/// S18: gossip over UDP and TCP is encrypted. Replaying it has no effect, either on the processes that received it or
+/// on restarted ones, so a powered-off node does not appear alive.
 #[test]
 fn a_tape_played_again_changes_nothing() -> Result<()> {
     let mut cluster = Setup::new("tape", 3).with_keys().silence("5m").build()?;
-    // From the first word on: how they meet is on the tape too.
+    // Start capturing before the nodes start, to include their first handshakes.
     let recorder = cluster.record();
     cluster.start_all()?;
     let members = cluster.is_whole("with keys")?;
@@ -70,7 +70,7 @@ fn a_tape_played_again_changes_nothing() -> Result<()> {
         Ok(())
     })?;
     for n in [1, 2] {
-        // etcd runs on; only e2d forgets with whom it spoke.
+        // Restart only e2d, so that it forgets its gossip peers. etcd keeps running.
         cluster.e2d(n)?.kill()?;
         cluster.start(n)?;
     }
@@ -94,9 +94,8 @@ fn a_tape_played_again_changes_nothing() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S18: the key of gossip is changed on three nodes while they run, one node after the other: the new one is taken beside the
-/// former, then used, then the former is dropped. At no time does anybody lose sight of anybody, and who comes with the
-/// former key alone at the end meets nobody.
+/// S18: the gossip key is rotated on three running nodes, one at a time: the new key is first accepted, then used, and
+/// then the old one is dropped. No node ever loses a peer, and afterwards a node with only the old key sees no peers.
 #[test]
 fn keys_of_gossip_are_changed_while_all_run() -> Result<()> {
     let mut cluster = Setup::new("new_key", 3).with_keys().spares(1).build()?;
@@ -120,13 +119,13 @@ fn keys_of_gossip_are_changed_while_all_run() -> Result<()> {
             write(n, keys)?;
             cluster.e2d(n)?.signal(Signal::HUP)?;
             wait_for(PATIENCE, "the keys to be read again", || -> Result<()> {
-                // The certificates of etcd's peers and clients come first.
+                // Each SIGHUP first reloads the peer and server certificates, which logs two lines.
                 let read = cluster.log(n)?.matches("certificate reloaded").count();
                 ensure!(read >= 2 * rounds, "{read} times");
                 Ok(())
             })?;
             if n == 1 {
-                // Long enough for one that is not understood to be missed.
+                // Wait long enough for peers to mark a node as down if they cannot decrypt its packets.
                 cluster.lasts(Duration::from_secs(4));
             }
             for n in cluster.all() {
@@ -150,8 +149,8 @@ fn keys_of_gossip_are_changed_while_all_run() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// S18 S22: ten seconds of garbage and of oversized messages at the gossip ports, by UDP and TCP, leave
-/// the cluster whole and e2d's memory bounded.
+/// S18 S22: ten seconds of garbage and oversized messages on the gossip ports, over UDP and TCP, leave the cluster
+/// healthy and e2d's memory bounded.
 #[test]
 fn garbage_costs_bounded_memory() -> Result<()> {
     let mut cluster = Setup::new("garbage", 3).with_keys().build()?;
@@ -169,7 +168,7 @@ fn garbage_costs_bounded_memory() -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// How many other nodes a node holds alive.
+/// Returns how many peers a node considers alive.
 fn alive(cluster: &Cluster, n: u8) -> Result<usize> {
     let status = wait_for(PATIENCE, "a status", || cluster.status(n))?;
     let peers = status["peers"].as_array().map(Vec::as_slice).unwrap_or_default();

@@ -56,7 +56,7 @@ mod slow {
         cluster.passed(&crate::gate())
     }
 
-    /// An e2d command on node 1.
+    /// Builds an e2d command that runs on node 1.
     fn e2d(cluster: &Cluster, arguments: &[&str]) -> Result<Command> {
         let mut command = cluster.network().node(1).command(Parts::e2d()?);
         command.args(arguments).args(["--data-dir", cluster.disk(1).as_str()]);

@@ -38,7 +38,8 @@ fn deltas_up_to(cluster: &Cluster, revision: i64) -> Result<Vec<std::path::PathB
     })
 }
 
-/// Strands the leader with six failed puts. The others then acknowledge and back up three writes, one in each delta.
+/// Partitions the leader with six uncommitted puts. The others then acknowledge and back up three writes, one in each
+/// delta.
 fn diverge(cluster: &mut Cluster, leader: u8) -> Result<Vec<std::path::PathBuf>> {
     cluster.strand(leader, 6)?;
     cluster.power_off(leader)?;

@@ -172,7 +172,7 @@ mod slow {
         Ok(())
     }
 
-    /// The nodes that run `version`, according to etcd.
+    /// Returns the nodes that run `version`, according to etcd.
     fn nodes_on(cluster: &Cluster, version: EtcdVersion) -> Result<Vec<u8>> {
         let status: Value = serde_json::from_str(&cluster.etcdctl(&["endpoint", "status", "-w", "json"])?)?;
         let running = |n: u8| status[usize::from(n) - 1]["Status"]["version"].as_str().unwrap_or_default();

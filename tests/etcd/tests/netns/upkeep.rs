@@ -6,14 +6,14 @@ use e2d_testkit::{EtcdVersion, wait_for};
 use e2d_tests_etcd::{Cluster, PATIENCE, Setup};
 use std::time::Duration;
 
-/// S21: writes fill the quota with history, etcd takes no more of them, and e2d heals it without anybody: what was acknowledged is there, writes go on,
-/// and no alarm is left.
+/// S21: history fills the quota, so etcd raises NOSPACE and rejects writes. e2d recovers without an operator: no
+/// acknowledged write is lost, writes resume, and no alarm remains.
 #[test]
 fn an_etcd_out_of_space_takes_writes_again() -> Result<()> {
     fills_up(EtcdVersion::V3_6)
 }
 
-/// The same on the oldest etcd.
+/// NOSPACE recovery also works on the oldest supported etcd.
 #[test]
 fn an_etcd_3_4_out_of_space_takes_writes_again() -> Result<()> {
     fills_up(EtcdVersion::V3_4)
@@ -28,7 +28,7 @@ fn fills_up(version: EtcdVersion) -> Result<()> {
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
     cluster.start_writing();
-    // Each write is tried until it is taken, and what it replaces stays as history.
+    // Each write is retried until it succeeds, and the value that it overwrites remains as history.
     for _ in 0..20 {
         cluster.write_bulk(2)?;
     }
@@ -48,13 +48,14 @@ fn fills_up(version: EtcdVersion) -> Result<()> {
     cluster.passed(&gate().allow(OUT_OF_SPACE, "that is what is shown"))
 }
 
-/// S4 S5: members whose databases are mostly free are defragmented, one after the other and whoever leads when another does; and none while one is away.
+/// S4 S5: members whose databases are mostly free space are defragmented one at a time, and none while a member is
+/// down. The leader transfers leadership before its turn.
 #[test]
 fn members_are_defragmented_one_after_the_other() -> Result<()> {
     has_holes(EtcdVersion::V3_6)
 }
 
-/// The same on the oldest etcd, without certificates.
+/// Defragmentation also works on the oldest supported etcd, without TLS.
 #[test]
 fn members_of_etcd_3_4_are_defragmented_one_after_the_other() -> Result<()> {
     has_holes(EtcdVersion::V3_4)
@@ -62,7 +63,7 @@ fn members_of_etcd_3_4_are_defragmented_one_after_the_other() -> Result<()> {
 
 fn has_holes(version: EtcdVersion) -> Result<()> {
     let setup = Setup::new("has_holes", 3).version(version).archives_every("1h").silence("5m");
-    // The other members are reached by their own client URLs.
+    // Use TLS in one variant, because e2d reaches the other members through their client URLs.
     let mut cluster = if version == EtcdVersion::V3_6 { setup.with_keys() } else { setup }.build()?;
     for n in cluster.all() {
         cluster.flags(n, &["--etcd-defrag", "8MiB"]);
@@ -76,20 +77,20 @@ fn has_holes(version: EtcdVersion) -> Result<()> {
     cluster.etcdctl(&["del", "bulk/", "--prefix"])?;
     let (_, revision) = cluster.header()?;
     cluster.etcdctl(&["compact", "--physical", &revision.to_string(), "--command-timeout", "30s"])?;
-    // Longer than all must have been as they are.
+    // Wait longer than the cluster must be stable before a defragmentation starts.
     cluster.lasts(Duration::from_secs(25));
     ensure!(cluster.defragmented()?.is_empty(), "{:?} while n{away} is away", cluster.defragmented()?);
 
     cluster.start(away)?;
     wait_for(PATIENCE, "all members to be defragmented", || -> Result<()> {
-        // What a compaction has freed etcd notices at the next write.
+        // etcd notices the space that a compaction freed only at the next write.
         cluster.write()?;
         let done = cluster.defragmented()?;
         ensure!(done.len() >= 3, "{done:?}");
         Ok(())
     })?;
     let done = one_at_a_time(&cluster)?;
-    // Whoever leads by then: on a busy machine that may be another one than before.
+    // Check every node, because on a busy host the leader may have changed.
     let gave_way = |n: u8| cluster.log(n).is_ok_and(|log| log.contains("\"leadership transferred\""));
     ensure!(cluster.all().any(gave_way), "nobody handed leadership over before its turn: {done:?}");
     ensure!(cluster.is_whole("in the end")? == members, "the members have changed");
@@ -98,7 +99,7 @@ fn has_holes(version: EtcdVersion) -> Result<()> {
     cluster.passed(&gate())
 }
 
-/// Whose turn it was, by the logs of the etcds: each had ended before the next began.
+/// Checks in the etcd logs that no two defragmentations overlapped, and returns their machines in order.
 fn one_at_a_time(cluster: &Cluster) -> Result<Vec<u8>> {
     let turns = cluster.defragmented()?;
     for pair in turns.windows(2) {

@@ -9,12 +9,13 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-/// How long each kind of weather lasts: several archives and segments.
+/// How long each kind of fault lasts, which is enough for several snapshots and deltas.
 const WEATHER: Duration = Duration::from_secs(3);
-/// How many reads show an empty bucket at first: a second of all machines, or more.
+/// How many initial reads show an empty bucket. That covers at least a second of polling by all machines.
 const STALE_READS: usize = 60;
 
-/// Two of three requests have this fate, in no step with those who ask.
+/// Injects these faults into two of three S3 requests, chosen pseudo-randomly so that they do not align with the
+/// clients' request pattern.
 fn spoil(cluster: &mut Cluster, fates: &[Fate]) -> Result<()> {
     let (asked, fates) = (AtomicUsize::new(0), fates.to_vec());
     cluster.line()?.judge(move |request| {
@@ -22,7 +23,7 @@ fn spoil(cluster: &mut Cluster, fates: &[Fate]) -> Result<()> {
         let draw = asked.wrapping_mul(0x9e37_79b9) >> 8;
         match &fates[asked % fates.len()] {
             _ if draw.is_multiple_of(3) => Fate::Pass,
-            // What is written is written: no store takes it and has it no more.
+            // Only reads are sent to the stale copy, because no store accepts a write and then loses it.
             Fate::Elsewhere(_) if request.method() != "GET" => Fate::Pass,
             fate => fate.clone(),
         }
@@ -30,7 +31,7 @@ fn spoil(cluster: &mut Cluster, fates: &[Fate]) -> Result<()> {
     Ok(())
 }
 
-/// The answer to the first write of the lineage is lost, and for a while all who look are shown an empty bucket.
+/// Drops the reply to the first write of the lineage object, and serves the first reads from an empty bucket.
 fn hide(cluster: &mut Cluster, empty: SocketAddr) -> Result<()> {
     let (writes, reads) = (AtomicUsize::new(0), AtomicUsize::new(0));
     cluster.line()?.judge(move |request| match request.method().as_str() {
@@ -43,7 +44,7 @@ fn hide(cluster: &mut Cluster, empty: SocketAddr) -> Result<()> {
     Ok(())
 }
 
-/// Waits until all is recorded that was acknowledged until now.
+/// Waits until the deltas have every write acknowledged so far.
 fn recorded(cluster: &Cluster, what: &str) -> Result<()> {
     let newest = cluster.newest();
     wait_for(PATIENCE, &format!("revision {newest} to be recorded {what}"), || -> Result<()> {
@@ -53,8 +54,8 @@ fn recorded(cluster: &Cluster, what: &str) -> Result<()> {
     })
 }
 
-/// The leader freezes with changes on their way to the bucket. Another one records them too, and goes on; then the first thaws, believes that it leads, and what
-/// it had sent arrives.
+/// Freezes the leader while one of its deltas is in flight to S3. A new leader backs up the same changes and continues.
+/// The old leader then thaws, still believing that it leads, and its delta arrives.
 fn two_leaders_record(cluster: &mut Cluster) -> Result<()> {
     let leader = cluster.leader()?;
     let (hold, sent) = (Arc::new(Hold::default()), Arc::new(OnceLock::new()));
@@ -85,9 +86,10 @@ fn two_leaders_record(cluster: &mut Cluster) -> Result<()> {
     cluster.is_whole("after the thaw").map(drop)
 }
 
-/// S1 S2 S3 S15 S17 T4: three machines whose clocks differ by two days write backups on a line that is slow, cut off before, in the middle of and after requests, refuses for no reason,
-/// gives half of an answer, or shows what was there a while ago. Nobody founds a second cluster, nobody serves less, the record goes on by itself after each, and
-/// when all machines are lost, nothing is that was acknowledged two seconds before.
+/// S1 S2 S3 S15 S17 T4: three machines whose clocks differ by two days back up to an S3 endpoint that is slow, drops
+/// connections before, during and after requests, returns spurious errors, truncates replies, or serves stale data. No
+/// second cluster is bootstrapped, etcd keeps serving, and deltas resume after each fault. When all machines are then
+/// lost, only the last two seconds of writes may be missing.
 #[test]
 fn a_bad_line_to_the_bucket_loses_nothing() -> Result<()> {
     let mut cluster = Setup::new("bad_line", 3).store(Store::Bucket).silence("30s").spares(2).build()?;
