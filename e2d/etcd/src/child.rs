@@ -37,16 +37,15 @@ use tokio::io::Interest;
 use tokio::io::unix::AsyncFd;
 use tokio::sync::OnceCell;
 
-/// What etcd inherits of the environment, by name. Everything else stays here: an `ETCD_` variable beside the flag of
-/// the same name ends etcd, `NOTIFY_SOCKET` would let it speak to systemd in our place, and secrets have no business
-/// in it.
+/// The only environment variables that etcd inherits. etcd exits if an `ETCD_` variable conflicts with a flag,
+/// `NOTIFY_SOCKET` would let it notify systemd on e2d's behalf, and other variables may hold secrets.
 const INHERITED: &[&str] =
     &["PATH", "HOME", "LANG", "TZ", "TMPDIR", "GODEBUG", "GOGC", "GOMAXPROCS", "GOMEMLIMIT", "GOTRACEBACK"];
 
-/// The variable by which a process is known as ours, whatever became of the record.
+/// The environment variable that holds the run ID. It identifies the etcd process when the state file has no PID.
 const RUN_VARIABLE: &str = "E2D_CHILD";
 
-/// A running etcd of ours, or one that has just ended. Dropping it leaves the process alone.
+/// A handle to an etcd process started by e2d, which is running or has just exited. Dropping it does not stop etcd.
 #[derive(Debug)]
 pub struct Child {
     pidfd: AsyncFd<OwnedFd>,
@@ -57,23 +56,22 @@ pub struct Child {
     told: AtomicBool,
 }
 
-/// What became of the etcd that was last started on a data directory.
+/// The state of the etcd process that was last started on a data directory.
 #[derive(Debug)]
 pub enum Found {
-    /// None was started, or its end has been reported.
+    /// No etcd was started, or its exit has already been reported.
     Nothing,
-    /// It runs.
     Running(Box<Child>),
-    /// It ended while nobody watched; its log says how.
+    /// etcd exited while no e2d was monitoring it. The cause is taken from its log.
     Ended(Exit),
 }
 
-/// Who uses a data directory.
+/// The process that is using a data directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum User {
-    /// This process.
+    /// The process with this PID.
     Process(i32),
-    /// Somebody who holds the database's lock and cannot be seen.
+    /// A process that holds the database lock but is not visible in `/proc`.
     Unseen,
 }
 
@@ -86,77 +84,65 @@ impl fmt::Display for User {
     }
 }
 
-/// Why no etcd was started. Unless said otherwise nothing was changed but e2d's own record and log.
+/// A failure to start etcd. At most e2d's state file and the etcd log were changed, unless a variant says otherwise.
 #[derive(Debug, thiserror::Error)]
 pub enum SpawnError {
-    /// The flags cannot be made. Nothing was changed.
+    /// The configuration is invalid. Nothing was changed.
     #[error("invalid etcd configuration")]
     Launch(#[from] LaunchError),
     /// Another process uses the data directory.
     #[error("data directory {data_dir} is in use by {user}")]
     InUse {
-        /// The directory.
         data_dir: Utf8PathBuf,
-        /// Who uses it.
         user: User,
     },
-    /// Whether anybody uses the data directory cannot be seen. Nothing was changed.
+    /// The check for another process on the data directory failed. Nothing was changed.
     #[error("cannot check whether data directory {data_dir} is in use")]
     Unseen {
-        /// The directory.
         data_dir: Utf8PathBuf,
-        /// What the system said, and of which file.
         source: io::Error,
     },
-    /// A file of ours could not be read or written.
+    /// e2d's state directory, or a file in it, could not be read or written.
     #[error("cannot prepare state directory {home}")]
     Prepare {
-        /// e2d's folder.
+        /// e2d's state directory, `<data-dir>/e2d`.
         home: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// The program could not be run.
+    /// The etcd binary could not be executed.
     #[error("cannot start {program}")]
     Start {
-        /// The program.
         program: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// It was started, could not be watched, and was ended again: nobody would have stopped it.
+    /// etcd started but could not be monitored. It was killed, because it would otherwise run unsupervised.
     #[error("stopped {program} after starting it because the process cannot be monitored")]
     Watch {
-        /// The program.
         program: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
 }
 
-/// Why it is not known what became of an etcd. Nothing was changed.
+/// A failure to determine whether etcd is running. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
-    /// The record could not be read or written, or the process on it not be looked at.
+    /// The state file could not be read or written, or the process that it names could not be inspected.
     #[error("cannot find the etcd process from its state file in {home}")]
     Record {
-        /// e2d's folder.
+        /// e2d's state directory, `<data-dir>/e2d`.
         home: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// The process could not be watched.
+    /// The process is running but could not be monitored.
     #[error("cannot monitor etcd process {pid}")]
     Process {
-        /// Its process id.
         pid: i32,
-        /// What the system said.
         source: io::Error,
     },
 }
 
-/// Who uses a data directory, as far as that can be seen: the etcd on record, any other that was told to use it, and
-/// who holds the database's lock.
+/// Returns the process that is using a data directory, if any. Checks the etcd in the state file, then any etcd with
+/// this `--data-dir`, and then the database lock.
 pub fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     if let Some(record) = Record::load(&datadir::home(data_dir))?
         && let Some((identity, pidfd)) = process_of(&record)?
@@ -167,7 +153,7 @@ pub fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     process::user_of(data_dir)
 }
 
-/// The process of a record, if it is still there, though perhaps ended.
+/// Returns the identity and a pidfd of the recorded process if it still exists, possibly as a zombie.
 fn process_of(record: &Record) -> io::Result<Option<(Identity, OwnedFd)>> {
     let identity = match record.identity {
         Some(identity) => Some(identity),
@@ -179,7 +165,7 @@ fn process_of(record: &Record) -> io::Result<Option<(Identity, OwnedFd)>> {
 
 /// Starts etcd on a data directory.
 ///
-/// The directory's `e2d/` is made if need be. Needs a tokio runtime.
+/// Creates `<data-dir>/e2d/` if necessary. Requires a tokio runtime.
 pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     let args = launch.args(program.version)?;
     let data_dir = &launch.data_dir;
@@ -191,7 +177,7 @@ pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     if let Some(user) = user_of(data_dir).map_err(unseen)? {
         return Err(SpawnError::InUse { data_dir: data_dir.clone(), user });
     }
-    // A server that was killed leaves its sockets behind, and 3.4 takes them for somebody else's.
+    // A killed etcd leaves its socket files behind, and etcd 3.4 treats them as in use.
     for name in [socket::CLIENT, socket::CLIENT_TLS, socket::METRICS] {
         durable::remove(&home.join(name)).map_err(prepare)?;
     }
@@ -210,7 +196,7 @@ pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     command.args(&args).current_dir(&home).process_group(0).stdin(Stdio::null()).stdout(log).stderr(errors);
     command.env_clear().env(RUN_VARIABLE, record.run.to_string());
     command.envs(INHERITED.iter().filter_map(|name| std::env::var_os(name).map(|value| (*name, value))));
-    // Where nothing runs any more, nothing is on record.
+    // If the start fails, remove the state file so that it does not describe a nonexistent process.
     let forget = || Record::forget(&home);
     let mut started = command.spawn().map_err(|source| {
         let _ = forget();
@@ -222,11 +208,11 @@ pub fn spawn(program: &Program, launch: &Launch) -> Result<Child, SpawnError> {
     })
 }
 
-/// Finds what became of the etcd that was last started on this data directory.
+/// Finds the etcd process that was last started on this data directory, or the cause of its exit.
 ///
-/// A process counts as ours when the machine has not been started anew since, and process id and start time are those
-/// of the record; and when the record was not completed, by the run that its environment names. An end is reported
-/// once: the record is removed with it. Needs a tokio runtime.
+/// A process matches if its boot ID, PID and start time equal those in the state file. If the file has no PID yet, the
+/// run ID in the process's environment is matched instead. An exit is reported only once, because this removes the
+/// state file. Requires a tokio runtime.
 pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
     let home = datadir::home(data_dir);
     let unread = |source| FindError::Record { home: home.clone(), source };
@@ -249,14 +235,14 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
     }
     let exit = explain(&home, record.run, status).map_err(unread)?;
     Record::forget(&home).map_err(unread)?;
-    // A record without a process whose run wrote nothing: e2d died before it started anything.
+    // No PID and no log output: the previous e2d died before it spawned etcd.
     if record.identity.is_none() && exit.lines.is_empty() {
         return Ok(Found::Nothing);
     }
     Ok(Found::Ended(exit))
 }
 
-/// Why a run ended, by its status, its log, and the room that its disk has left.
+/// Classifies an exit from the exit status, the log and the free disk space.
 fn explain(home: &Utf8Path, run: RunId, status: Option<process::Status>) -> io::Result<Exit> {
     let exit = exit::classify(status, &log::tail(home, run)?);
     Ok(exit.on_a_disk_with(durable::free_bytes(home)?))
@@ -274,9 +260,9 @@ pub(crate) fn logged_error(log: &Utf8Path, status: ExitStatus) -> Option<String>
 }
 
 impl Child {
-    /// A process that was started just now.
+    /// Wraps a newly spawned process, and adds its identity to the state file.
     fn of(started: &std::process::Child, mut record: Record, home: &Utf8Path) -> io::Result<Self> {
-        // Until it is waited for, which only this handle does, the number stays its own.
+        // The PID cannot be reused until the child is reaped, and only this handle reaps it.
         let identity = Identity::of(started.id().cast_signed())?;
         let pidfd = identity.open()?;
         record.complete(identity, home);
@@ -293,63 +279,62 @@ impl Child {
         Ok(Self { pidfd, identity, record, home, exit: OnceCell::new(), told: AtomicBool::new(false) })
     }
 
-    /// Its process id.
     #[must_use]
     pub fn pid(&self) -> i32 {
         self.identity.pid()
     }
 
-    /// How it was started.
+    /// Returns the parameters that etcd was started with.
     #[must_use]
     pub fn record(&self) -> &Record {
         &self.record
     }
 
-    /// Who may talk to it.
+    /// Returns whether etcd's client port is open.
     #[must_use]
     pub fn gate(&self) -> Gate {
         self.record.gate
     }
 
-    /// Whether it compared its data with the other members' before it served.
+    /// Returns whether etcd was started with the initial corruption check, which compares its data with its peers'.
     #[must_use]
     pub fn compared(&self) -> bool {
         extra::compares(|name| self.flag(name))
     }
 
-    /// Whether it was started with exactly these flags by this program.
+    /// Returns whether etcd was started with this version and exactly these arguments.
     #[must_use]
     pub fn runs(&self, program: &Program, args: &[String]) -> bool {
         self.record.version == program.version && self.record.args == process::digest(args)
     }
 
-    /// A flag that it was started with; `None` if it was not, or cannot be looked at any more.
+    /// Returns the value of one of etcd's flags, or `None` if it is not set or the command line is no longer readable.
     #[must_use]
     pub fn flag(&self, name: &str) -> Option<String> {
         let start = format!("--{name}=");
         flags::of(self.pid(), self.record.args)?.iter().find_map(|arg| arg.strip_prefix(&start).map(str::to_owned))
     }
 
-    /// The names of the flags, without dashes, that it would be given otherwise than it was; nothing if it cannot be
-    /// looked at any more. Those that count only at a member's birth are not compared.
+    /// Returns the names, without dashes, of the flags that differ between the running etcd and `wanted`.
+    /// Bootstrap-only flags are ignored. The result is empty if the command line is no longer readable.
     #[must_use]
     pub fn differences(&self, wanted: &[String]) -> Vec<String> {
         flags::of(self.pid(), self.record.args).map_or_else(Vec::new, |args| flags::differences(&args, wanted))
     }
 
-    /// Whether it has ended. A frozen process has not.
+    /// Returns whether the process has exited. A frozen process has not.
     #[must_use]
     pub fn has_ended(&self) -> bool {
         self.exit.initialized() || process::has_ended(self.pidfd.get_ref())
     }
 
-    /// Whether this handle has told it to end, or killed it.
+    /// Returns whether this handle has sent SIGTERM or SIGKILL.
     #[must_use]
     pub fn was_told_to_end(&self) -> bool {
         self.told.load(Ordering::Relaxed)
     }
 
-    /// Waits for its end and says what it died of. May be awaited by several, and again; each gets the same answer.
+    /// Waits for etcd to exit and returns the cause. Concurrent and repeated calls return the same result.
     pub async fn ended(&self) -> &Exit {
         self.exit
             .get_or_init(|| async {
@@ -357,7 +342,7 @@ impl Child {
                     match self.pidfd.readable().await {
                         Ok(_) if process::has_ended(self.pidfd.get_ref()) => break,
                         Ok(mut woken) => woken.clear_ready(),
-                        // The runtime is going away, and etcd is not: nothing may be concluded.
+                        // The runtime is shutting down. etcd may still be running, so do not report an exit.
                         Err(_) => std::future::pending().await,
                     }
                 }
@@ -376,11 +361,11 @@ impl Child {
             .await
     }
 
-    /// Asks it to end (SIGTERM), and after `patience` ends it (SIGKILL).
+    /// Sends SIGTERM, followed by SIGKILL if etcd has not exited within the given timeout.
     ///
-    /// etcd drains requests, hands leadership over and closes its log first, which takes up to 20 s at the default
-    /// election time-out: `patience` should be 30 s or more. From 3.5 on an open stream on e2d's socket, a watch or a
-    /// snapshot, costs 7 s of it: close ours first. Cancelling this leaves etcd as it is, perhaps ending.
+    /// etcd first drains requests, transfers leadership and closes its WAL. That takes up to 20 s at the default
+    /// election timeout, so allow at least 30 s. From etcd 3.5, an open watch or snapshot stream on e2d's socket adds 7
+    /// s, so close those first. If this future is dropped, etcd may still be shutting down.
     pub async fn stop(&self, patience: Duration) -> &Exit {
         self.signal(Signal::TERM);
         if let Ok(exit) = tokio::time::timeout(patience, self.ended()).await {
@@ -395,20 +380,20 @@ impl Child {
         self.kill().await
     }
 
-    /// Ends it at once (SIGKILL). What it had acknowledged is on the disk.
+    /// Sends SIGKILL and waits for the exit. Acknowledged writes are already on disk.
     pub async fn kill(&self) -> &Exit {
         self.signal(Signal::KILL);
         self.ended().await
     }
 
-    /// Keeps its log within bounds; to be called now and then. `false` when there was nothing to do.
+    /// Rotates etcd's log if it is too large, and returns whether it did. Call this periodically.
     pub fn trim_log(&self) -> io::Result<bool> {
         log::trim(&self.home)
     }
 
     fn signal(&self, signal: Signal) {
         self.told.store(true, Ordering::Relaxed);
-        // The only failure is that it is gone already, which is what both signals are for.
+        // This fails only if the process has already exited, which is the purpose of both signals.
         let _ = rustix::process::pidfd_send_signal(self.pidfd.get_ref(), signal);
     }
 }
@@ -417,7 +402,7 @@ impl Child {
 mod tests {
     use super::*;
 
-    /// A process that ends with its test.
+    /// Kills the process when the test ends.
     struct Ends(std::process::Child);
 
     impl Drop for Ends {
@@ -426,7 +411,7 @@ mod tests {
         }
     }
 
-    /// A process in the place of an etcd, and the record that was made before it.
+    /// Writes a state file without a PID, and spawns a stand-in for etcd.
     fn started(home: &Utf8Path) -> (Ends, Record) {
         let record = Record {
             run: RunId::random().unwrap(),
@@ -442,7 +427,7 @@ mod tests {
         (Ends(started), record)
     }
 
-    /// A disk that has room for the record and not for its completion costs no etcd its supervisor, nor the next.
+    /// If the disk fills up before the PID is saved, both this e2d and the next one still supervise etcd.
     #[tokio::test]
     async fn a_record_that_cannot_be_completed_loses_no_process() {
         let dir = tempfile::tempdir().unwrap();
@@ -453,7 +438,7 @@ mod tests {
         let child = Child::of(&process.0, record.clone(), &home).unwrap();
         assert_eq!(Record::load(&home).unwrap(), Some(record), "the state file was not updated");
         drop(child);
-        // A process that is only just being executed shows no environment yet; nor does the next e2d come that soon.
+        // The environment is not visible in `/proc` during `exec`. A real e2d would not restart that quickly.
         let is_seen = || process_of(&Record::load(&home).unwrap().unwrap()).unwrap().is_some();
         tokio::time::timeout(Duration::from_secs(30), async {
             while !is_seen() {

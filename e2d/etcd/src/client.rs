@@ -28,12 +28,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// Everything under this prefix is dropped by a restore; e2d's own keys begin with it.
+/// The prefix of e2d's own keys. A restore deletes everything under it.
 pub const VOLATILE_PREFIX: &str = "/_e2d";
-/// The key that says which backup a cluster was restored from.
+/// The key of the restore marker, which records the backup that a cluster was restored from.
 pub const MARKER: &str = "/_e2d/snapshot";
 
-/// How long a call may take if nothing else is said.
+/// The default timeout of a call.
 const DEADLINE: Duration = Duration::from_secs(5);
 
 /// A connection to one member. Clones share it.
@@ -48,46 +48,41 @@ pub struct Client {
     deadline: Duration,
 }
 
-/// A user of an etcd with authentication.
+/// The login of an etcd user.
 #[derive(Clone, Debug)]
 pub struct Credentials {
-    /// Its name; most calls need `root`.
+    /// The user name. Most calls require `root`.
     pub user: String,
-    /// Its password.
     pub password: SecretString,
 }
 
-/// What a member says of itself; needs no quorum.
+/// A member's response to etcd's `Status` call, which needs no quorum.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// Its cluster.
     pub cluster: ClusterId,
-    /// Itself.
     pub member: MemberId,
-    /// Its version, as it says it.
     pub version: String,
-    /// Who leads, as far as it knows.
+    /// The leader, as far as this member knows.
     pub leader: Option<MemberId>,
     /// Raft term.
     pub term: u64,
-    /// Raft index up to which it knows the log to be committed.
+    /// The highest raft index that this member knows to be committed.
     pub committed: u64,
-    /// Raft index up to which its store has applied the log.
+    /// The highest raft index that this member has applied.
     pub applied: u64,
-    /// Its store's revision.
+    /// The current revision of this member's keyspace.
     pub revision: Revision,
-    /// Whether it has no vote.
     pub learner: bool,
-    /// The database file, in bytes.
+    /// The size of the database file.
     pub database_bytes: u64,
-    /// What of it is in use, in bytes.
+    /// The part of the database file that is in use.
     pub used_bytes: u64,
-    /// What it complains of: alarms, no leader.
+    /// The errors that the member reports, such as active alarms or a missing leader.
     pub errors: Vec<String>,
 }
 
 impl Status {
-    /// The alarms that are raised, by any member, as its complaints name them. Unlike [`Client::alarms`], which goes through raft, this costs nothing.
+    /// Parses the active alarms of all members from `errors`. Unlike [`Client::alarms`], this needs no raft proposal.
     #[must_use]
     pub fn alarms(&self) -> Vec<Alarm> {
         let alarm = |error: &String| {
@@ -103,63 +98,57 @@ impl Status {
     }
 }
 
-/// A member as etcd lists it.
+/// An entry in etcd's member list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Member {
-    /// Its raft id.
     pub id: MemberId,
-    /// Its name; empty until it has run once.
+    /// Empty until the member has started once.
     pub name: String,
-    /// Where other members reach it.
     pub peer_urls: Vec<String>,
-    /// Where clients reach it; empty until it has run once.
+    /// Empty until the member has started once.
     pub client_urls: Vec<String>,
-    /// Whether it has no vote.
     pub learner: bool,
 }
 
-/// How new an answer must be.
+/// The consistency level of a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reading {
-    /// What this member knows; needs no quorum.
+    /// A serializable read of this member's state. Needs no quorum.
     Local,
-    /// All that was committed before the call; needs a quorum. Learners refuse it.
+    /// Includes everything committed before the call. Needs a quorum, and learners reject it.
     Linearizable,
 }
 
-/// The digest of the keyspace up to a revision. Two members agree when all but `revision` are equal.
+/// A `HashKV` result: the keyspace hash up to a revision. Two members agree if all fields but `revision` are equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct KvHash {
-    /// The sum.
     pub hash: u32,
-    /// Up to where the keyspace was compacted; sums of different compactions cannot be compared.
+    /// The compaction revision. Hashes with different compaction revisions are not comparable.
     pub compacted: Revision,
-    /// The revision that was summed up to; 0 before 3.6, which does not say.
+    /// The revision that was hashed up to. It is 0 before etcd 3.6, which added the field.
     pub hashed: Revision,
-    /// The store's revision when it was.
+    /// The member's current revision when it computed the hash.
     pub revision: Revision,
 }
 
-/// An alarm that a member has raised.
+/// An active etcd alarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Alarm {
-    /// Who raised it; 0 where 3.4 and 3.5 do not say.
+    /// The member that raised the alarm, or 0 where etcd 3.4 and 3.5 omit it.
     pub member: MemberId,
-    /// Which.
     pub kind: AlarmKind,
 }
 
-/// Which alarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlarmKind {
-    /// The quota is used up.
+    /// `NOSPACE`: the database has reached its quota.
     NoSpace,
-    /// Data differs between members.
+    /// `CORRUPT`: the members' data differs.
     Corrupt,
 }
 
 impl Client {
-    /// A client of the member at `place`, connected when it is first used; with credentials it connects at once.
+    /// Creates a client for one member. It connects on first use, or immediately if `credentials` are given.
     pub async fn new(
         place: Place,
         tls: Option<TlsSettings>,
@@ -177,19 +166,18 @@ impl Client {
         Ok(Self { raw: Arc::new(raw), channel, session: None, place: name, deadline: DEADLINE })
     }
 
-    /// The same connection, with another deadline for each call. The default is 5 s.
+    /// Returns a client on the same connection with a different per-call timeout. The default is 5 s.
     #[must_use]
     pub fn within(&self, deadline: Duration) -> Self {
         Self { deadline, ..self.clone() }
     }
 
-    /// The library's client over the same connection, for what is not here: watches, leases, downgrades.
+    /// Returns the underlying `etcd_client` client, for calls that this type does not wrap, such as watches and leases.
     #[must_use]
     pub fn raw(&self) -> Raw {
         Raw::clone(&self.raw)
     }
 
-    /// What the member says of itself.
     pub async fn status(&self) -> Result<Status, CallError> {
         let call = self.asks("status");
         let answer = self.wait(call, self.raw.maintenance_client().status()).await?;
@@ -210,10 +198,10 @@ impl Client {
         })
     }
 
-    /// The members, in the order of their ids.
+    /// Lists the members, sorted by ID.
     ///
-    /// Linearizable in every version: a linearizable read first makes this member apply all that was committed, the
-    /// membership included, and then it says what it knows.
+    /// A linearizable list works on every etcd version: a linearizable read first makes this member apply everything
+    /// committed, including membership changes, and its local list is then current.
     pub async fn members(&self, reading: Reading) -> Result<Vec<Member>, CallError> {
         if reading == Reading::Linearizable {
             self.revision(reading).await?;
@@ -222,7 +210,7 @@ impl Client {
         Ok(listed(answer.members()))
     }
 
-    /// Adds a learner with these peer URLs, and returns its id and all members.
+    /// Adds a learner with these peer URLs. Returns its ID and the new member list.
     pub async fn add_learner(&self, peer_urls: &[&str]) -> Result<(MemberId, Vec<Member>), CallError> {
         let call = self.changes("add learner");
         let urls: Vec<String> = peer_urls.iter().map(ToString::to_string).collect();
@@ -232,25 +220,25 @@ impl Client {
         Ok((MemberId(added.id()), listed(answer.member_list())))
     }
 
-    /// Gives a learner its vote. The raft log has then all but a tenth, which may still be a long way for the store.
+    /// Promotes a learner to a voter. etcd requires only 90 % of the raft log, so its database may still be far behind.
     pub async fn promote(&self, member: MemberId) -> Result<Vec<Member>, CallError> {
         let answer = self.wait(self.changes("promote"), self.raw.cluster_client().member_promote(member.0)).await?;
         Ok(listed(answer.members()))
     }
 
-    /// Removes a member.
+    /// Removes a member, and returns the remaining ones.
     pub async fn remove(&self, member: MemberId) -> Result<Vec<Member>, CallError> {
         let answer =
             self.wait(self.changes("remove member"), self.raw.cluster_client().member_remove(member.0)).await?;
         Ok(listed(answer.members()))
     }
 
-    /// Hands leadership over; only the leader does it, to a voter.
+    /// Transfers leadership to a voter. Must be called on the leader.
     pub async fn move_leader(&self, to: MemberId) -> Result<(), CallError> {
         self.wait(self.changes("move leader"), self.raw.maintenance_client().move_leader(to.0)).await.map(drop)
     }
 
-    /// The store's revision. A linearizable one proves that a quorum stands behind this member.
+    /// Returns the current revision. A successful linearizable read also proves that this member can reach a quorum.
     pub async fn revision(&self, reading: Reading) -> Result<Revision, CallError> {
         let call = self.asks(match reading {
             Reading::Local => "local read",
@@ -262,7 +250,7 @@ impl Client {
         Ok(Revision(head(call, answer.header())?.revision()))
     }
 
-    /// The digest of the member's keyspace up to a revision, of all of it with 0.
+    /// Hashes the member's keyspace up to a revision, or all of it if `up_to` is 0.
     pub async fn hash_kv(&self, up_to: Revision) -> Result<KvHash, CallError> {
         let call = self.asks("hash");
         let answer = self.wait(call, self.raw.maintenance_client().hash_kv(up_to.0)).await?;
@@ -274,10 +262,11 @@ impl Client {
         })
     }
 
-    /// The digest of all that the member holds up to a revision, comparable with that of another member of the same version, which this returns too.
+    /// Returns the member's etcd version and its keyspace hash up to `revision`. Only hashes from the same version are
+    /// comparable.
     ///
-    /// A revision that is named may be compacted already, or answered from what an earlier compaction left, which not every member has: where nothing
-    /// was written since, all that there is is summed.
+    /// An explicit revision may already be compacted, or be answered from the hash of an earlier compaction, which not
+    /// every member has. If `revision` is the member's current one, the whole keyspace is therefore hashed instead.
     pub async fn sum(&self, revision: Revision) -> Result<(String, KvHash), CallError> {
         let status = self.status().await?;
         if status.revision == revision {
@@ -289,19 +278,19 @@ impl Client {
         Ok((status.version, self.hash_kv(revision).await?))
     }
 
-    /// Drops what is older than a revision; returns when the member asked has freed it, as far as the deadline allows.
+    /// Compacts the history before a revision. Waits, up to the timeout, until this member has physically removed it.
     pub async fn compact(&self, up_to: Revision) -> Result<(), CallError> {
         let options = Some(CompactionOptions::new().with_physical());
         self.wait(self.changes("compact"), self.raw.kv_client().compact(up_to.0, options)).await.map(drop)
     }
 
-    /// Rewrites the member's database without its holes. The member serves nothing meanwhile: set the deadline to suit
-    /// the size of the database.
+    /// Defragments the member's database. The member serves no requests meanwhile. Choose a timeout that suits the
+    /// database size.
     pub async fn defragment(&self) -> Result<(), CallError> {
         self.wait(self.changes("defragment"), self.raw.maintenance_client().defragment()).await.map(drop)
     }
 
-    /// The alarms that are raised.
+    /// Lists the active alarms.
     pub async fn alarms(&self) -> Result<Vec<Alarm>, CallError> {
         let mut maintenance = self.raw.maintenance_client();
         let asked = maintenance.alarm(AlarmAction::Get, AlarmType::None, None);
@@ -317,8 +306,8 @@ impl Client {
         Ok(answer.alarms().iter().filter_map(alarm).collect())
     }
 
-    /// Takes one alarm back, exactly as [`Self::alarms`] named it: etcd answers with success to any other and does
-    /// nothing.
+    /// Disarms one alarm, which must be exactly as [`Self::alarms`] returned it. For any other alarm, etcd reports
+    /// success and does nothing.
     pub async fn disarm(&self, alarm: Alarm) -> Result<(), CallError> {
         let mut options = AlarmOptions::new();
         options.with_member(alarm.member.0);
@@ -331,17 +320,17 @@ impl Client {
         self.wait(self.changes("disarm"), asked).await.map(drop)
     }
 
-    /// Streams the member's database. The deadline holds for each part of it.
+    /// Streams a snapshot of the member's database. The timeout applies to each chunk.
     pub async fn snapshot(&self) -> Result<Snapshot, CallError> {
         let stream = self.wait(self.asks("snapshot"), self.raw.maintenance_client().snapshot()).await?;
         Ok(Snapshot { stream, place: self.place.clone(), patience: self.deadline })
     }
 
-    /// Drops the volatile prefix and writes the marker, in one transaction; returns its revision.
+    /// Deletes the volatile prefix and writes the restore marker in one transaction, and returns its revision.
     ///
-    /// Done again it writes the same, one revision later.
+    /// Repeating the call writes the same marker, one revision later.
     pub async fn mark_restored(&self, marker: &[u8]) -> Result<Revision, CallError> {
-        // Within one transaction no key may be both deleted and written, so the marker's place is left out.
+        // etcd rejects a transaction that deletes and puts the same key, so the deleted ranges exclude the marker.
         let delete = |from: Vec<u8>, to: Vec<u8>| TxnOp::delete(from, Some(DeleteOptions::new().with_range(to)));
         let after_marker = [MARKER.as_bytes(), b"\0"].concat();
         let after_prefix = successor(VOLATILE_PREFIX.as_bytes());
@@ -355,7 +344,7 @@ impl Client {
         Ok(Revision(head(call, answer.header())?.revision()))
     }
 
-    /// The marker, by a linearizable read.
+    /// Reads the restore marker linearizably.
     pub async fn marker(&self) -> Result<Option<Vec<u8>>, CallError> {
         let answer = self.wait(self.asks("read restore marker"), self.raw.kv_client().get(MARKER, None)).await?;
         Ok(answer.kvs().first().map(|marker| marker.value().to_vec()))
@@ -369,7 +358,7 @@ impl Client {
         Call { name, place: &self.place, changes: true }
     }
 
-    /// Logs in if necessary, then sends the call. One deadline covers both.
+    /// Logs in if necessary, then sends the call. One timeout covers both.
     async fn wait<T>(
         &self,
         call: Call<'_>,
@@ -419,7 +408,7 @@ fn listed(members: &[etcd_client::Member]) -> Vec<Member> {
     members
 }
 
-/// The first key behind all that begin with a prefix whose last byte is not 255.
+/// Returns the exclusive range end for a key prefix. The prefix's last byte must not be 255.
 fn successor(prefix: &[u8]) -> Vec<u8> {
     let mut next = prefix.to_vec();
     if let Some(last) = next.last_mut() {

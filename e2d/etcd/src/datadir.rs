@@ -22,89 +22,83 @@ use std::io;
 use std::os::unix::fs::MetadataExt;
 use wal::WalError;
 
-/// A place in the raft log.
+/// A position in the raft log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
-    /// The term of the entry there.
     pub term: u64,
-    /// Its index.
     pub index: u64,
 }
 
-/// What raft promised and knew when it last wrote it down.
+/// The last raft hard state that was written to the WAL.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct HardState {
-    /// Its term.
     pub term: u64,
-    /// Whom it voted for in that term.
+    /// The member that this one voted for in `term`.
     pub vote: Option<MemberId>,
-    /// Up to where it knew the log to be committed; a running server may have known more.
+    /// The last persisted commit index. A running etcd may have known a higher one.
     pub commit: u64,
 }
 
-/// What is in a data directory.
+/// The result of inspecting a data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Contents {
     /// The directory does not exist.
     Absent,
-    /// Nothing but our own folder, the store if it lies here, stray files, and folders of etcd without a log and
-    /// without a database.
+    /// No WAL and no database. The directory may still hold `e2d/`, a backup store, unrelated files and etcd's own
+    /// subdirectories.
     Empty,
-    /// A database, and neither a log nor a snapshot. A first start that was cut short leaves this, as etcd makes its
-    /// log last, and then no vote and no entry ever existed; so does a log that was lost, perhaps with a disk that is
-    /// not mounted. Only who knows whether etcd ever ran here can tell.
+    /// A database without a WAL or raft snapshot.
+    ///
+    /// An interrupted first start leaves this, because etcd creates the WAL last; no vote or entry has then ever
+    /// existed. A lost WAL, for example on an unmounted disk, looks the same. To tell them apart, the caller must know
+    /// whether etcd has ever run here.
     Unlogged {
-        /// The size of the database.
         database_bytes: u64,
     },
-    /// A member's data.
+    /// A member's data, with a readable WAL.
     Member(MemberData),
-    /// A member's data that etcd cannot be trusted with.
+    /// A member's data that is corrupt or incomplete. etcd must not be started on it.
     Damaged(Damage),
-    /// Something else altogether: this is not a data directory of etcd.
+    /// The path appears to be a mistake: it is not an etcd data directory.
     Foreign {
-        /// Names that do not belong, at most eight.
+        /// Up to eight of the entries that suggest a wrong path.
         names: Vec<String>,
     },
-    /// The directory, or the data in it, belongs to another user than this process runs as.
+    /// The directory or its `member/` is not owned by this process's user.
     OtherOwner {
-        /// What belongs to that user.
         path: Utf8PathBuf,
-        /// That user's id.
         uid: u32,
     },
 }
 
-/// A member's data.
+/// A member's identity and raft state, read from its data directory.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MemberData {
-    /// The cluster it belongs to.
     pub cluster: ClusterId,
-    /// The member it is.
     pub member: MemberId,
-    /// The last entry it has.
+    /// The position of the last raft entry.
     pub last: Position,
-    /// What raft wrote down.
     pub hard_state: HardState,
-    /// The newest whole raft snapshot, if there is one.
+    /// The position of the newest intact raft snapshot.
     pub snapshot: Option<Position>,
-    /// The members that vote by its last entry, whether that was committed or not; empty if it does not say.
+    /// The voters as of the last entry, including uncommitted membership changes. Empty if unknown.
     pub voters: Vec<MemberId>,
-    /// Those that vote by what it knows to be committed: with these its etcd starts.
+    /// The voters as of the commit index. etcd starts with this configuration.
     pub electors: Vec<MemberId>,
-    /// The cluster version (major, minor) that the log was last told, if that is still in it.
+    /// The last cluster version (major, minor) set in the WAL, if that entry is still there.
     pub cluster_version: Option<(u16, u16)>,
-    /// The size of the database. Without one etcd builds it again from the log, which then reaches back to the start.
+    /// The size of the database. `None` if it is missing: the WAL is then complete, and etcd rebuilds the database from
+    /// it.
     pub database_bytes: Option<u64>,
-    /// Set when the log ends in a record that is not whole.
+    /// Set if the WAL ends in a torn record.
     pub torn: Option<Torn>,
 }
 
 impl MemberData {
-    /// Whether a newer etcd than this program is known to have run on it. etcd itself finds that out only after it
-    /// has written to the database, and 3.4 not at all with the data of 3.6 and 3.7: it starts, and serves.
+    /// Returns whether the data was written by a newer minor version than `program`. etcd detects this only after it
+    /// has written to the database. etcd 3.4 does not detect data from 3.6 or 3.7 at all, and serves it.
     ///
-    /// `false` may also mean that the log does not say: the version is in the database, too.
+    /// `false` can also mean that the version is no longer in the WAL, but only in the database.
     #[must_use]
     pub fn is_newer_than(&self, program: EtcdVersion) -> bool {
         let known = match program.minor {
@@ -117,33 +111,31 @@ impl MemberData {
     }
 }
 
-/// Data that cannot be used.
+/// Describes corrupt or missing etcd data.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{file}: {what}")]
 pub struct Damage {
-    /// The file, or the folder that lacks one.
+    /// The corrupt or missing file, or the directory that lacks a file.
     pub file: Utf8PathBuf,
-    /// Where in it, in bytes; 0 when the whole is meant.
+    /// The byte offset of the corruption, or 0 if it affects the whole file.
     pub offset: u64,
-    /// What is wrong.
+    /// A description of the problem.
     pub what: String,
-    /// Whose data it is, when that could be read before.
+    /// The cluster and member IDs, if they were read before the corruption.
     pub ids: Option<(ClusterId, MemberId)>,
 }
 
-/// A directory could not be looked at. Nothing was changed.
+/// An I/O error while inspecting a data directory. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot inspect {path}")]
 pub struct InspectError {
-    /// What could not be read.
     pub path: Utf8PathBuf,
-    /// What the system said.
     pub source: io::Error,
 }
 
 impl InspectError {
-    /// Whether the disk itself gives back something else than was written, or nothing. A file that may not be read, for one
-    /// that was made by another user, says nothing of what is in it.
+    /// Returns whether the error indicates a failing disk or a corrupt file system. Other errors, such as a denied
+    /// permission, say nothing about the data.
     #[must_use]
     pub fn is_of_the_disk(&self) -> bool {
         let lasting = [Errno::IO, Errno::BADMSG, Errno::UCLEAN, Errno::NODATA, Errno::REMOTEIO];
@@ -151,20 +143,20 @@ impl InspectError {
     }
 }
 
-/// e2d's own folder in a data directory, and etcd's working directory.
+/// Returns `<data-dir>/e2d`, which is e2d's state directory and etcd's working directory.
 #[must_use]
 pub fn home(data_dir: &Utf8Path) -> Utf8PathBuf {
     data_dir.join("e2d")
 }
 
-/// Looks into a data directory, and into the folder of its log if that is elsewhere.
+/// Inspects a data directory, and its WAL directory if that is separate.
 ///
-/// A running etcd does no harm to it, nor it to etcd, but what it says may then be neither before nor after a write.
+/// This is safe while etcd is running, but the result may then reflect a partial write.
 pub fn inspect(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Contents, InspectError> {
     inspect_beside(data_dir, wal_dir, None)
 }
 
-/// The same, where the store of backups may lie in the data directory: it is no stranger there.
+/// Like `inspect`, but does not report a backup store inside the data directory as foreign.
 pub fn inspect_beside(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
@@ -176,15 +168,15 @@ pub fn inspect_beside(
     }
 }
 
-/// Whether the directory is anything but etcd's and ours: [`Contents::OtherOwner`], [`Contents::Foreign`], or neither.
-/// To be asked before anything is made in it.
+/// Returns [`Contents::OtherOwner`] or [`Contents::Foreign`] if e2d must not use the directory. Call this before
+/// creating anything in it.
 pub fn stranger(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
     store: Option<&Utf8Path>,
 ) -> Result<Option<Contents>, InspectError> {
     let member = data_dir.join("member");
-    // The owner first: a folder of somebody else need not be one that we may read.
+    // Check the owner first, because another user's directory may be unreadable.
     for path in [data_dir, &member] {
         if let Some(uid) = other_owner(path).map_err(failed(path))? {
             return Ok(Some(Contents::OtherOwner { path: path.to_owned(), uid }));
@@ -195,8 +187,8 @@ pub fn stranger(
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(source) => return Err(failed(data_dir)(source)),
     };
-    // Strangers beside a `member/`, or beside a disk's identity, are none of our business; without one, this may be
-    // anybody's folder.
+    // `member/`, a WAL or a node identity file proves that this is a data directory, so other entries are ignored.
+    // Without them, the path could be any directory.
     let identity = home(data_dir).join("identity");
     let is_ours = identity.try_exists().map_err(failed(&identity))?;
     if is_ours || names.iter().any(|name| name == "member") || has_log(data_dir, wal_dir)? {
@@ -229,7 +221,7 @@ pub fn create(data_dir: &Utf8Path) -> io::Result<()> {
     if member.is_dir() { durable::private_dir(&member) } else { Ok(()) }
 }
 
-/// The name in a folder behind which a path lies, if it lies in the folder.
+/// Returns the name of the entry of `dir` that contains `path`, or `None` if `path` is outside `dir`.
 fn name_in(folder: &Utf8Path, path: &Utf8Path) -> Option<String> {
     let real = || Some((folder.canonicalize_utf8().ok()?, path.canonicalize_utf8().ok()?));
     let inside = match path.strip_prefix(folder) {
@@ -253,7 +245,7 @@ fn failed(path: &Utf8Path) -> impl FnOnce(io::Error) -> InspectError + use<> {
     move |source| InspectError { path, source }
 }
 
-/// Reads what there is of a member, whoever's the directory is.
+/// Reads a member's data without checking the directory's owner or other entries.
 pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Contents, InspectError> {
     let member = data_dir.join("member");
     let log = log_of(data_dir, wal_dir);
@@ -306,7 +298,7 @@ pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Co
     }))
 }
 
-/// Who votes behind all changes since a snapshot, up to an entry.
+/// Returns the snapshot's voters after applying the later membership changes up to index `until`.
 fn voters(snapshot: Option<&snapshot::Snapshot>, changes: &[wal::Change], until: u64) -> Vec<MemberId> {
     let since = snapshot.map_or(0, |snapshot| snapshot.position.index);
     let mut voters: BTreeSet<MemberId> = snapshot.into_iter().flat_map(|snapshot| &snapshot.voters).copied().collect();
@@ -320,10 +312,10 @@ fn voters(snapshot: Option<&snapshot::Snapshot>, changes: &[wal::Change], until:
     voters.into_iter().collect()
 }
 
-/// Copies a member's data, and has the copy hold all of its log for committed: a server that is started on it as the only
-/// member serves everything that this disk ever took, whether it knew that to be agreed on or not.
+/// Copies a member's data and marks every entry in the copy's WAL as committed. A single-member etcd started on the
+/// copy serves every write that reached this disk, even if the member did not know that it was committed.
 ///
-/// Nothing may run on the data meanwhile. `into` must not exist.
+/// etcd must not be running on the data, and `into` must not exist.
 pub fn copy_whole(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>, into: &Utf8Path) -> Result<(), InspectError> {
     let (log, snapshots) = (into.join("member/wal"), into.join("member/snap"));
     for (from, to) in [(log_of(data_dir, wal_dir), &log), (data_dir.join("member/snap"), &snapshots)] {
@@ -341,22 +333,22 @@ pub fn copy_whole(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>, into: &Utf8Pa
     })
 }
 
-/// Whether a directory is a mount of its own, and not a folder of the file system above it.
+/// Returns whether a directory is a mount point.
 pub fn is_mount(dir: &Utf8Path) -> io::Result<bool> {
     let found = rustix::fs::statx(CWD, dir.as_std_path(), AtFlags::empty(), StatxFlags::BASIC_STATS)?;
     if found.stx_attributes_mask.contains(StatxAttributes::MOUNT_ROOT) {
         return Ok(found.stx_attributes.contains(StatxAttributes::MOUNT_ROOT));
     }
-    // Before Linux 5.8 a mount of the same file system cannot be told from a folder.
+    // Before Linux 5.8, compare device numbers. That misses a bind mount of the same file system.
     Ok(std::fs::metadata(dir)?.dev() != std::fs::metadata(dir.join(".."))?.dev())
 }
 
-/// What lies in a folder, by name. A name that is no text is nobody's of ours, and is shown as well as it can be.
+/// Lists the names in a directory. Non-UTF-8 names are converted lossily; neither e2d nor etcd creates any.
 fn names(dir: &Utf8Path) -> io::Result<Vec<String>> {
     std::fs::read_dir(dir)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
 }
 
-/// The owner, if it is not this process's user.
+/// Returns the UID of the path's owner, unless that is this process's user.
 fn other_owner(path: &Utf8Path) -> io::Result<Option<u32>> {
     let uid = match std::fs::metadata(path) {
         Ok(metadata) => metadata.uid(),

@@ -18,118 +18,115 @@ use crate::version::{EtcdVersion, Minor};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::time::Duration;
 
-/// Everything that decides how one etcd runs.
+/// The configuration of one etcd process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Launch {
-    /// The member's name: a label, without `=` and `,`.
+    /// The member name, which is only a label. Must not contain `=` or `,`.
     pub name: String,
-    /// Where `member/` is. Absolute.
+    /// The absolute path of the directory that contains `member/`.
     pub data_dir: Utf8PathBuf,
-    /// Where the write-ahead log is, when it is not in `member/wal`. Absolute.
+    /// The absolute path of the WAL directory, if it is not `member/wal`.
     pub wal_dir: Option<Utf8PathBuf>,
-    /// Where peers reach this member.
     pub peer: Urls,
-    /// Where clients reach this member, once [`Gate::Open`]. What is advertised is advertised behind a closed gate too.
+    /// The client URLs. etcd listens on them only with [`Gate::Open`], but always advertises them.
     pub client: Urls,
-    /// Who may talk to the server.
+    /// Whether the client port is open.
     pub gate: Gate,
-    /// Whether it compares its data with the other members' before it serves. Each that does not answer costs 7 seconds, and
-    /// one that starts answers nobody (etcd's `corrupt.go`), so that this is for a start beside members that serve.
+    /// Enables etcd's initial corruption check, which compares its data with its peers' before it serves. Each
+    /// unresponsive peer adds 7 s, and a starting member does not respond (etcd's `corrupt.go`), so enable this only
+    /// when the other members are serving.
     pub compares: bool,
-    /// Where its membership comes from.
     pub start: Start,
-    /// Certificates of the client port; needed by its `https` URLs.
+    /// Required for `https` client URLs.
     pub client_tls: Option<Tls>,
     /// Whether etcd also listens on [`socket::CLIENT_TLS`]. Requires `client_tls`.
     pub tls_socket: bool,
-    /// Certificates between peers; needed by `https` peer URLs.
+    /// Required for `https` peer URLs.
     pub peer_tls: Option<Tls>,
-    /// Further places for `/metrics` and `/health`, besides e2d's own socket; plain `http` needs no certificate.
+    /// Additional URLs for `/metrics` and `/health`, besides e2d's socket. Plain `http` needs no certificate.
     pub metrics: Vec<Url>,
-    /// Sizes and times.
     pub tuning: Tuning,
-    /// What the operator adds.
+    /// Extra etcd arguments from the operator.
     pub extra: Extra,
 }
 
-/// Where a port listens and how it is told to others.
+/// The listen and advertise URLs of one port.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Urls {
-    /// Bound by etcd: the host is an IP address.
+    /// Each host must be an IP address.
     pub listen: Vec<Url>,
-    /// Told to others.
     pub advertise: Vec<Url>,
 }
 
-/// Who may talk to the server.
+/// Whether etcd's client port is open.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Gate {
-    /// Only e2d, by its socket.
+    /// Closed to clients. Only e2d can connect, through its Unix socket.
     Gated,
-    /// Clients as well.
+    /// Open to clients.
     Open,
 }
 
-/// Where a server's membership comes from.
+/// How etcd determines its cluster membership on startup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Start {
-    /// It founds a cluster, with an empty data directory. Not for one that holds data: should that be gone, etcd would
-    /// found again.
+    /// Bootstrap a new cluster on an empty data directory. Do not use this to restart a member: if its data were lost,
+    /// etcd would bootstrap again.
     Found {
-        /// Every founder's name and advertised peer URLs, this one's included.
+        /// The name and advertised peer URLs of each initial member, including this one.
         founders: Vec<(String, Vec<Url>)>,
-        /// The cluster's token.
+        /// The value of `--initial-cluster-token`.
         token: String,
     },
-    /// It joins a running cluster, with an empty data directory.
+    /// Join a running cluster with an empty data directory.
     Join {
-        /// Every member's name and peer URLs as the cluster has them now, this one's included. etcd refuses to start
-        /// when the count or a URL differs.
+        /// The name and peer URLs of each current member, including this one. etcd refuses to start if the count or a
+        /// URL differs from the cluster's member list.
         members: Vec<(String, Vec<Url>)>,
     },
-    /// It goes on with the data it has. Should there be none, etcd ends: it never founds a cluster by accident.
+    /// Restart on existing data. If there is none, etcd exits rather than bootstrapping a cluster by accident.
     Resume,
 }
 
-/// The files of one side of mutual TLS, all absolute. etcd reads certificate and key again at each handshake, the
-/// authority only at its start.
+/// Absolute paths of the mutual TLS files for one port. etcd reloads the certificate and key on each handshake, but
+/// reads the CA only on startup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tls {
     /// Certificate chain, PEM.
     pub certificate: Utf8PathBuf,
     /// Private key, PEM.
     pub key: Utf8PathBuf,
-    /// The authority that the other side's certificate must come from, PEM.
+    /// CA that must have signed the other side's certificate, PEM.
     pub authority: Utf8PathBuf,
 }
 
-/// When old revisions are dropped.
+/// etcd's auto-compaction policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Compaction {
-    /// Never by etcd itself: somebody else compacts, as the Kubernetes API server does.
+    /// Disabled. A client compacts instead, as the Kubernetes API server does.
     Off,
-    /// What is older than this, in whole seconds.
+    /// Compact revisions older than this, in whole seconds.
     Periodic(Duration),
-    /// All but this many revisions, every five minutes.
+    /// Keep this many revisions, compacting every five minutes.
     Revisions(u64),
 }
 
-/// Sizes and times of one etcd. The default is etcd's own, but for the quota, compaction and snapshots.
+/// etcd's limits and timing. The defaults are etcd's own, except for the quota, compaction and raft snapshots.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Tuning {
-    /// The database's largest size; beyond it etcd takes no more writes. Default 8 GiB, the largest that etcd suggests.
+    /// The database size above which etcd rejects writes. Defaults to 8 GiB, etcd's suggested maximum.
     pub quota_bytes: u64,
-    /// Time between two of a leader's heartbeats, in whole milliseconds. etcd's default is 100 ms.
+    /// The raft heartbeat interval, in whole milliseconds. etcd's default is 100 ms.
     pub heartbeat: Option<Duration>,
-    /// Silence of the leader after which another is elected: at least five heartbeats, at most 50 s. Default 1 s.
+    /// The election timeout: at least five heartbeat intervals and at most 50 s. etcd's default is 1 s.
     pub election: Option<Duration>,
-    /// Default: older than an hour.
+    /// Defaults to periodic compaction with one hour of retention.
     pub compaction: Compaction,
-    /// Entries between two raft snapshots. Default 10 000, which 3.6 chose for memory's sake; 3.4 and 3.5 would keep
-    /// ten times as many.
+    /// The number of entries between raft snapshots. Defaults to 10 000, which etcd 3.6 chose to save memory. The
+    /// default of 3.4 and 3.5 is ten times that.
     pub snapshot_entries: u64,
-    /// Does not wait for the disk. Only for data that may be lost, in tests; ignored where etcd cannot (3.4).
+    /// Disables fsync. Only for disposable data in tests. Ignored on etcd 3.4, which lacks the flag.
     pub skip_fsync: bool,
 }
 
@@ -146,69 +143,61 @@ impl Default for Tuning {
     }
 }
 
-/// Why no argument list can be made. Nothing was started.
+/// An invalid etcd configuration. Nothing was started.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum LaunchError {
-    /// The name cannot be written into `--initial-cluster`.
+    /// The member name is not valid in `--initial-cluster`.
     #[error("invalid member name {name:?}: must not be empty or contain `=` or `,`")]
     Name {
-        /// The name.
         name: String,
     },
-    /// etcd runs in another working directory than e2d.
+    /// Paths must be absolute, because etcd has a different working directory than e2d.
     #[error("path {path:?} is not absolute")]
     Relative {
-        /// The path.
         path: Utf8PathBuf,
     },
-    /// A needed list of URLs is empty.
+    /// A required list of URLs is empty.
     #[error("no {what} configured")]
     NoUrl {
-        /// Which.
         what: &'static str,
     },
-    /// etcd binds to addresses, not names.
+    /// A listen URL has a host name. etcd binds only to IP addresses.
     #[error("cannot listen on {url}: host must be an IP address")]
     NotAnAddress {
-        /// The URL.
         url: Url,
     },
-    /// `https` without certificates.
+    /// An `https` URL has no TLS files.
     #[error("{url} requires a certificate, key and CA, but none are configured")]
     NoCertificate {
-        /// The URL.
         url: Url,
     },
-    /// The member is not among those it starts with.
+    /// The member is missing from its own `--initial-cluster`.
     #[error("member {name:?} and its peer URLs are not in the initial cluster")]
     NotListed {
-        /// The member's name.
         name: String,
     },
-    /// Times that etcd refuses.
+    /// etcd would reject this heartbeat interval and election timeout.
     #[error(
         "election timeout {election:?} must be at least 5 times the heartbeat interval ({heartbeat:?}) and at most 50s"
     )]
     Election {
-        /// Heartbeat interval.
         heartbeat: Duration,
-        /// Election time-out.
         election: Duration,
     },
-    /// An extra argument that this version does not know.
+    /// This etcd version does not support one of the extra arguments.
     #[error("etcd {version} does not support --{flag}: {hint}")]
     Unknown {
         /// The flag, without dashes.
         flag: String,
         /// The version that would be started.
         version: EtcdVersion,
-        /// What to write instead.
+        /// Advice for the operator.
         hint: &'static str,
     },
 }
 
 impl Launch {
-    /// The argument list for this version, without the program's name; its order is fixed.
+    /// Returns the arguments for this etcd version in a fixed order, without the binary's name.
     pub fn args(&self, version: EtcdVersion) -> Result<Vec<String>, LaunchError> {
         self.check()?;
         let mut args = Args::default();
@@ -273,7 +262,7 @@ impl Launch {
             urls.sort_unstable();
             urls
         };
-        // A member that was added and never ran has no name yet: the caller writes its own.
+        // A member that has never started has no name in etcd's member list, so the caller must fill in its own.
         if listed.iter().any(|(name, urls)| *name == self.name && sorted(urls) == sorted(&self.peer.advertise)) {
             return Ok(());
         }
@@ -337,14 +326,15 @@ impl Launch {
     }
 
     fn storage(&self, version: EtcdVersion, args: &mut Args) {
-        // Behind the gate nobody writes but e2d, and what was restored may be over the quota already: none is set.
+        // Disable the quota while the client port is closed: only e2d writes, and a restored database may already
+        // exceed it.
         match self.gate {
             Gate::Gated => args.put("quota-backend-bytes", -1),
             Gate::Open => args.put("quota-backend-bytes", self.tuning.quota_bytes),
         }
         args.put("snapshot-count", self.tuning.snapshot_entries);
         match self.tuning.compaction {
-            // A retention of zero switches it off, whatever the mode.
+            // A retention of zero disables auto-compaction in either mode.
             Compaction::Off => args.put("auto-compaction-retention", 0),
             Compaction::Periodic(age) => {
                 args.put("auto-compaction-mode", "periodic");
@@ -361,7 +351,7 @@ impl Launch {
                 if version.checks_compact_hashes() {
                     args.put("experimental-compact-hash-check-enabled", "true");
                 } else {
-                    // Without the cheap check, the one that reads everything, at an interval that it is worth.
+                    // Without the cheap compaction hash check, use the full keyspace check at a long interval.
                     args.put("experimental-corrupt-check-time", "12h");
                 }
             }

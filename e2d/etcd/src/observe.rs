@@ -18,61 +18,61 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::sync::Notify;
 
-/// How long the local etcd may take for its status.
+/// The timeout for the local etcd's status and metrics.
 const STATUS_WITHIN: Duration = Duration::from_secs(1);
-/// How long for what needs a quorum.
+/// The timeout for calls that need a quorum.
 const QUORUM_WITHIN: Duration = Duration::from_secs(2);
-/// How much longer than its metrics an etcd may take to answer for itself: that is the lighter question of the two.
+/// How long to wait for the status once the metrics have arrived. The status is the cheaper request, so it should not
+/// take much longer.
 const AFTER_METRICS: Duration = Duration::from_millis(250);
-/// A longer time between two looks at the metrics is not counted as listening.
+/// A longer gap between two metrics scrapes restarts the measurement of peer silence.
 const LONGEST_GAP: Duration = Duration::from_secs(5);
 
-/// What to ask besides the status.
+/// What a poll requests in addition to the status.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ask {
-    /// The members, linearizably: one round of heartbeats.
+    /// A linearizable member list, which costs one round of heartbeats.
     pub members: bool,
-    /// The metrics: a few milliseconds of etcd's processor time.
+    /// The metrics, which cost etcd a few milliseconds of CPU time.
     pub metrics: bool,
 }
 
-/// The process of the local etcd.
+/// The state of the local etcd process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Process {
-    /// There is none that e2d knows of.
+    /// e2d knows of no etcd process.
     Absent,
-    /// It runs, or is frozen.
+    /// The process is running or frozen.
     Running {
-        /// Its number.
         pid: i32,
-        /// Who may talk to it.
+        /// Whether the client port is open.
         gate: Gate,
     },
-    /// It ended.
+    /// The process has exited.
     Ended(Exit),
 }
 
-/// What one look showed.
+/// The result of one poll of the local etcd.
 #[derive(Debug)]
 pub struct Observation {
-    /// When it began.
+    /// When the poll started.
     pub at: Moment,
-    /// The process.
     pub process: Process,
-    /// Its own word; it answers, though perhaps without a quorum. `None` also where its metrics came, and its word not soon
-    /// after: an etcd that does not serve clients yet.
+    /// etcd's status, which needs no quorum. `None` if etcd is not running, or if its metrics arrived but the status
+    /// did not follow soon, which means that it does not serve clients yet.
     pub status: Option<Result<Status, CallError>>,
-    /// All members, if asked for; a quorum stands behind this etcd.
+    /// The linearizable member list, if requested. Success proves that this member can reach a quorum.
     pub members: Option<Result<Vec<Member>, CallError>>,
-    /// Its metrics, if asked for.
+    /// The metrics, if requested.
     pub metrics: Option<Result<Metrics, ScrapeError>>,
-    /// Since when this etcd leads and is listened to; `None`: its silence about others means nothing.
+    /// Since when this etcd has been the leader and been scraped without a gap. If `None`, a lack of traffic from a
+    /// peer is no evidence of failure.
     pub listening_since: Option<Moment>,
-    /// When it was last seen to hear each other member.
+    /// When this etcd was last seen to receive traffic from each peer.
     pub heard: BTreeMap<MemberId, Moment>,
 }
 
-/// Looks at one etcd again and again.
+/// Polls one etcd, and tracks its peer traffic between polls.
 #[derive(Debug)]
 pub struct Observer {
     client: Client,
@@ -81,13 +81,13 @@ pub struct Observer {
 }
 
 impl Observer {
-    /// An observer of the etcd on a data directory, by a client of its socket.
+    /// Creates an observer of the etcd on `data_dir`. `client` must use that etcd's Unix socket.
     #[must_use]
     pub fn new(client: Client, data_dir: Utf8PathBuf) -> Self {
         Self { client, data_dir, hearing: Hearing::default() }
     }
 
-    /// Looks once; takes 2 s at most.
+    /// Polls etcd once. Takes at most 2 s.
     pub async fn look(&mut self, child: Option<&Child>, now: Moment, ask: Ask) -> Observation {
         let process = match child {
             None => Process::Absent,
@@ -105,7 +105,7 @@ impl Observer {
     }
 }
 
-/// What a running etcd answered; `None` is what it was not asked for, or what was not waited for.
+/// The responses of a running etcd. `None` means that the request was not sent, or was abandoned.
 #[derive(Debug, Default)]
 struct Answers {
     status: Option<Result<Status, CallError>>,
@@ -113,8 +113,8 @@ struct Answers {
     metrics: Option<Result<Metrics, ScrapeError>>,
 }
 
-/// Asks a running etcd for all at the same time. One that does not serve clients yet takes their connections and says
-/// nothing: what its metrics tell does not wait for that.
+/// Queries a running etcd concurrently. An etcd that does not serve clients yet accepts connections without responding,
+/// so the status request is abandoned soon after the metrics arrive.
 async fn ask_all(client: &Client, data_dir: &Utf8Path, ask: Ask) -> Answers {
     let (quick, patient) = (client.within(STATUS_WITHIN), client.within(QUORUM_WITHIN));
     let scraped = Notify::new();
@@ -134,7 +134,7 @@ async fn ask_all(client: &Client, data_dir: &Utf8Path, ask: Ask) -> Answers {
             status = quick.status() => Some(status),
             () = too_late => None,
         };
-        // Who says nothing of itself says nothing of the others.
+        // An etcd that does not return its status will not return the member list either.
         let answered = status.as_ref().is_some_and(Result::is_ok);
         (status, when(answered && ask.members, patient.members(Reading::Linearizable)).await)
     };
@@ -147,7 +147,7 @@ async fn when<T>(asked: bool, answer: impl Future<Output = T>) -> Option<T> {
     if asked { Some(answer.await) } else { None }
 }
 
-/// Whom the local etcd hears, from one look at its metrics to the next. Pure.
+/// Tracks which peers the local etcd receives traffic from, by comparing successive metrics scrapes. Does no IO.
 #[derive(Clone, Debug, Default)]
 pub struct Hearing {
     leading_since: Option<Moment>,
@@ -158,14 +158,14 @@ pub struct Hearing {
 }
 
 impl Hearing {
-    /// Takes in a look at the metrics.
+    /// Applies one metrics scrape.
     pub fn update(&mut self, now: Moment, metrics: &Metrics) {
         let leads = metrics.is_leader == Some(true);
         let before = self.listening_since(now).filter(|_| self.leader_changes == metrics.leader_changes);
         self.leading_since = leads.then(|| before.unwrap_or(now));
         for (member, bytes) in &metrics.received_bytes {
-            // A count seen for the first time may be an old one. One that is lower belongs to a new process, and
-            // whatever that one has received is new.
+            // The first value of a counter may be old traffic. A lower value means that etcd restarted, so any nonzero
+            // count is new traffic.
             let rose = self.received.get(member).is_some_and(|before| bytes > before || (bytes < before && *bytes > 0));
             if rose {
                 self.heard.insert(*member, now);
@@ -176,13 +176,15 @@ impl Hearing {
         self.leader_changes = metrics.leader_changes;
     }
 
-    /// Since when silence means something: since this etcd leads and was looked at without a long pause.
+    /// Returns since when this etcd has been the leader and been scraped without a long gap. Peer silence is meaningful
+    /// only within that period.
     #[must_use]
     pub fn listening_since(&self, now: Moment) -> Option<Moment> {
         self.leading_since.filter(|_| self.looked_at.is_some_and(|before| now.since(before) <= LONGEST_GAP))
     }
 
-    /// For how long this etcd, leading and listened to, has not heard a member; `None` when it cannot tell.
+    /// Returns how long this etcd has received nothing from a member, counting only that continuously scraped period as
+    /// the leader. Returns `None` outside such a period.
     #[must_use]
     pub fn silence(&self, member: MemberId, now: Moment) -> Option<Duration> {
         let since = self.listening_since(now)?;
@@ -209,7 +211,7 @@ mod tests {
         Moment(seconds * 1_000_000)
     }
 
-    /// A learner that serves no clients yet, for which its metrics speak: nobody waits for what it does not say.
+    /// A learner that does not serve clients yet is observed through its metrics, without waiting for its status.
     #[tokio::test]
     async fn an_etcd_that_does_not_serve_yet_is_not_waited_for() {
         let folder = tempfile::tempdir().unwrap();
@@ -245,7 +247,7 @@ mod tests {
         server.abort();
     }
 
-    /// A leader that hears its peer until second 10 and is asked each second until second 20.
+    /// Simulates a leader that receives peer traffic until second 10 and is scraped every second until second 20.
     fn leader() -> Hearing {
         let mut hearing = Hearing::default();
         for second in 0..=20 {
@@ -285,12 +287,12 @@ mod tests {
 
     #[test]
     fn silence_is_not_counted_while_nobody_listened() {
-        // A pause of this process, or of etcd.
+        // e2d or etcd was frozen.
         let mut hearing = leader();
         assert_eq!(hearing.silence(PEER, at(30)), None);
         hearing.update(at(30), &metrics(true, 10));
         assert_eq!(hearing.silence(PEER, at(30)), Some(Duration::ZERO));
-        // The lead was lost and won again between two looks.
+        // Leadership was lost and regained between two scrapes.
         let mut hearing = leader();
         hearing.update(at(21), &Metrics { leader_changes: 2, ..metrics(true, 10) });
         assert_eq!(hearing.silence(PEER, at(21)), Some(Duration::ZERO));

@@ -25,99 +25,84 @@ use std::os::unix::process::ExitStatusExt;
 use std::process::Stdio;
 use std::time::Duration;
 
-/// How long a program may take to say its version.
 const ANSWER_WITHIN: Duration = Duration::from_secs(20);
 
-/// A program that ran and said its version.
+/// A binary that was executed successfully and reported its version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Program {
     /// Absolute path.
     pub path: Utf8PathBuf,
-    /// What it says it is.
     pub version: EtcdVersion,
 }
 
-/// The programs of one node.
+/// A node's etcd binary and restore tools.
 #[derive(Debug)]
 pub struct Programs {
-    /// The server.
     pub etcd: Program,
-    /// What restores a backup for this server, or why that cannot be done here.
+    /// The restore tools for this etcd version, or the reason that they are unavailable.
     pub restore: Result<RestorePrograms, FindError>,
 }
 
-/// What restores a backup.
+/// The binaries that a restore needs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RestorePrograms {
-    /// `etcdutl`, which raises the revision.
+    /// `etcdutl`, which bumps the revision.
     pub etcdutl: Program,
-    /// For a 3.4 server its own `etcdctl`, which writes the data directory in the form of 3.4.
+    /// Only for etcd 3.4: its `etcdctl`, which writes the data directory in the 3.4 format.
     pub etcdctl: Option<Program>,
 }
 
-/// Why a program cannot be used. Nothing was changed.
+/// A missing or unusable binary. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
-    /// There is none.
     #[error("{name} not found in {}; install {install} or set --etcd-bin-dir", looked_in.join(", "))]
     Missing {
-        /// The program's name.
         name: &'static str,
-        /// The folders that were searched.
+        /// The directories that were searched.
         looked_in: Vec<String>,
         /// What to install.
         install: &'static str,
     },
-    /// There is one, but nobody may run it.
+    /// The file has no execute permission.
     #[error("{path} is not executable; run `chmod +x` on it or install {install}")]
     NotExecutable {
-        /// The file.
         path: Utf8PathBuf,
         /// What to install.
         install: &'static str,
     },
-    /// It could not be run, as with a program for another machine.
+    /// The binary failed to run, for example because it is for another platform.
     #[error("cannot execute {path}; install {install} for this platform")]
     Run {
-        /// The file.
         path: Utf8PathBuf,
         /// What to install.
         install: &'static str,
-        /// What the system said.
         source: io::Error,
     },
-    /// It did not say its version in time.
+    /// The version check timed out.
     #[error("version check of {path} timed out after {}s", within.as_secs())]
     Silent {
-        /// The file.
         path: Utf8PathBuf,
-        /// How long it had.
+        /// The timeout.
         within: Duration,
     },
-    /// The system did not let it be asked, as it does when memory is short.
+    /// The version check failed for a transient reason, such as low memory.
     #[error("cannot check the version of {path}")]
     Unasked {
-        /// The file.
         path: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// Its version is not one that can be used.
+    /// The version is unsupported or cannot be parsed.
     #[error("{path} has an unsupported version; install {install}")]
     Version {
-        /// The file.
         path: Utf8PathBuf,
         /// What to install.
         install: &'static str,
-        /// What is wrong with its version.
         source: VersionError,
     },
-    /// Its version is one that etcd has, but too old for this task.
+    /// The version is supported, but too old for this task.
     #[error("{path} is too old (version {found}); install {install}")]
     TooOld {
-        /// The file.
         path: Utf8PathBuf,
-        /// Its version.
         found: EtcdVersion,
         /// What to install.
         install: &'static str,
@@ -125,23 +110,23 @@ pub enum FindError {
 }
 
 impl FindError {
-    /// Whether it may be another answer the next time, with nobody having done anything.
+    /// Returns whether a retry may succeed without operator action.
     #[must_use]
     pub fn may_pass(&self) -> bool {
         matches!(self, Self::Silent { .. } | Self::Unasked { .. })
     }
 }
 
-/// A program's name and what to install for it.
+/// A binary's name and its installation hint.
 type Wanted = (&'static str, &'static str);
 
 const ETCD: Wanted = ("etcd", "etcd 3.4 to 3.7 (Debian: etcd-server)");
 const ETCDUTL: Wanted = ("etcdutl", "etcdutl 3.5.10 or newer (Debian 13: etcd-client)");
 const ETCDCTL: Wanted = ("etcdctl", "etcdctl 3.4 (Debian 12: etcd-client)");
 
-/// Finds the programs: `etcd` in `bin_dir` if one is given, else in the folders of `path`; the tools beside it first.
+/// Finds `etcd` in `bin_dir` if given, or else on `path`. The restore tools are searched for next to `etcd` first.
 ///
-/// `path` is the value of `PATH`. Relative folders in it are not searched.
+/// `path` is the value of `PATH`. Its relative directories are ignored.
 pub async fn find(bin_dir: Option<&Utf8Path>, path: &OsStr) -> Result<Programs, FindError> {
     let installed = Installed::find(bin_dir, path).await?;
     Ok(Programs { etcd: installed.known(), restore: installed.restore().await })
@@ -163,7 +148,7 @@ async fn find_restore(
     Ok(RestorePrograms { etcdutl: raising, etcdctl: of_server })
 }
 
-/// The first `etcdctl` that is of 3.4: a newer one may stand before it.
+/// Finds the first `etcdctl` 3.4, skipping newer versions earlier in the search path.
 async fn find_of_3_4(folders: &[Utf8PathBuf], within: Duration) -> Result<Program, FindError> {
     let (mut other, mut unknown) = (None, None);
     for folder in folders {
@@ -184,14 +169,14 @@ async fn find_of_3_4(folders: &[Utf8PathBuf], within: Duration) -> Result<Progra
     Err(FindError::Missing { name: ETCDCTL.0, looked_in, install: ETCDCTL.1 })
 }
 
-/// Finds one program and asks for its version.
+/// Locates a binary and checks its version.
 async fn ask(wanted: Wanted, folders: &[Utf8PathBuf], within: Duration) -> Result<Program, FindError> {
     let path = place(wanted, folders)?;
     let version = version_of(wanted, &path, within).await?;
     Ok(Program { path, version })
 }
 
-/// The first that is there.
+/// Returns the path of the binary in the first directory that has it.
 fn place((name, install): Wanted, folders: &[Utf8PathBuf]) -> Result<Utf8PathBuf, FindError> {
     for path in folders.iter().map(|folder| folder.join(name)) {
         match std::fs::metadata(&path) {
@@ -235,8 +220,8 @@ async fn version_of((name, install): Wanted, path: &Utf8Path, within: Duration) 
     })
 }
 
-/// Whether the machine, not the program, is why it did not answer: it was killed, or Go's runtime gave up for want of
-/// memory or threads.
+/// Returns an error if the host rather than the binary caused a failure: the process was killed, or the Go runtime ran
+/// out of memory or threads.
 fn cut_short(output: &std::process::Output) -> Option<io::Error> {
     if let Some(signal) = output.status.signal() {
         return Some(io::Error::other(format!("terminated by signal {signal}")));
@@ -262,8 +247,8 @@ mod tests {
             folder
         }
 
-        /// Writes a program from another process: while a thread of this one holds it open for writing, a child that
-        /// a second thread starts at the same moment inherits that, and the program could not be run.
+        /// Writes a script from a subprocess. If this process had the file open for writing, a child forked by another
+        /// test thread could inherit the descriptor, and executing the script would fail.
         fn write(&self, name: &str, content: &str) {
             let script = "printf '%s' \"$1\" > \"$2\" && chmod 755 \"$2\"";
             let written = std::process::Command::new("/bin/sh")
@@ -335,7 +320,7 @@ mod tests {
         assert_eq!(restore.etcdctl.unwrap().path, server.path().join("etcdctl"));
     }
 
-    /// What the machine was too busy for is not the program's fault.
+    /// Failures caused by an overloaded host are transient.
     #[tokio::test]
     async fn what_may_pass_is_told_from_what_lasts() {
         let slow = Duration::from_millis(100);
@@ -359,7 +344,7 @@ mod tests {
         }
     }
 
-    /// A package is upgraded under a running e2d, and a tool that was slow once is asked again.
+    /// Covers a package upgrade while e2d runs, and a retry after a version check timed out.
     #[tokio::test]
     async fn a_program_that_was_replaced_is_asked_again() {
         let folder = Folder::with(&[("etcd", "echo etcd Version: 3.5.35"), ("etcdutl", "exec sleep 60")]);

@@ -28,78 +28,65 @@ use tokio::process::Command;
 /// How much of a tool's stderr is searched for the cause of a failure, in bytes.
 const MAX_STDERR: usize = 64 << 10;
 
-/// Whose data was made.
+/// The identity of a restored member.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Restored {
-    /// The new cluster.
     pub cluster: ClusterId,
-    /// This member of it.
     pub member: MemberId,
 }
 
-/// Why there is no restored data. The data directory is as it was.
+/// A failed restore. The data directory is unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum RestoreError {
-    /// A restored member founds a cluster.
+    /// The launch configuration does not bootstrap a new cluster, which a restore requires.
     #[error("restore requires an initial cluster and a cluster token")]
     NotFounding,
-    /// This member is not one of those founders.
+    /// This member is not one of the initial members.
     #[error("member {name:?} and its peer URLs are not in the initial cluster")]
     NotAFounder {
-        /// The member's name.
         name: String,
     },
-    /// There is data already.
+    /// The data directory already has etcd data.
     #[error("data directory {data_dir} is not empty; restore does not overwrite existing data")]
     NotEmpty {
-        /// The directory.
         data_dir: Utf8PathBuf,
     },
-    /// Somebody uses the data directory.
+    /// A process is using the data directory.
     #[error("data directory {data_dir} is in use by {user}")]
     InUse {
-        /// The directory.
         data_dir: Utf8PathBuf,
-        /// Who uses it.
         user: child::User,
     },
-    /// A file or folder could not be read or written.
+    /// A file or directory could not be read or written.
     #[error("cannot prepare {path} for restore")]
     Io {
-        /// Which.
         path: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// A directory could not be looked at.
     #[error("cannot inspect the data directory")]
     Inspect(#[from] InspectError),
-    /// Remains of an earlier start could not be moved out of the way.
+    /// Leftovers of an earlier start could not be quarantined.
     #[error("cannot quarantine data left by an earlier start")]
     SetAside(#[from] QuarantineError),
-    /// The tool failed.
+    /// `etcdutl` or `etcdctl` failed.
     #[error("{program} failed to restore {database}: {said}")]
     Tool {
-        /// The tool.
         program: Utf8PathBuf,
-        /// What it was to restore.
         database: Utf8PathBuf,
         /// The errors that it logged, and its exit status.
         said: String,
     },
-    /// The tool made something else than was asked for.
+    /// The restored data does not have the expected cluster and member IDs.
     #[error("restored data has the wrong identity: expected member {} in cluster {}, found {found}", expected.member, expected.cluster)]
     Unexpected {
-        /// Whose it should be.
         expected: Restored,
-        /// What it is.
         found: String,
     },
 }
 
-/// Whose data a restore with these founders and this token makes.
+/// Computes the cluster and member IDs that result from these initial members and this cluster token.
 ///
-/// All founders must be given alike on every node, or their clusters differ.
+/// Every node must use the same initial members, or their cluster IDs differ.
 pub fn expected(launch: &Launch) -> Result<Restored, RestoreError> {
     let Start::Found { founders, token } = &launch.start else { return Err(RestoreError::NotFounding) };
     let id = |urls: &[Url]| raftid::founder(&urls.iter().map(Url::as_str).collect::<Vec<_>>(), token);
@@ -111,11 +98,11 @@ pub fn expected(launch: &Launch) -> Result<Restored, RestoreError> {
     Ok(Restored { cluster: raftid::cluster(&ids), member })
 }
 
-/// Makes the data directory of `launch` from a database, its revision raised by `bump`; with 0 it stays, and nothing
-/// is marked as compacted.
+/// Creates the data directory of `launch` from a database, and increases the revision by `bump`. If `bump` is 0, the
+/// revision is unchanged and nothing is marked as compacted.
 ///
-/// `database` is a backup as etcd streams it, with the digest at its end or without. Dropping the
-/// future ends the tool, and so does the end of this process.
+/// `database` is an etcd snapshot, with or without its trailing checksum. The restore tool is killed if the future is
+/// dropped or this process exits.
 pub async fn restore(
     programs: &RestorePrograms,
     launch: &Launch,
@@ -186,7 +173,7 @@ async fn restore_with(
         }
         Err(error) => Err(error),
     };
-    // A copy of the database must not be left behind, whatever came of it.
+    // Remove the temporary copy of the database, whether or not the restore succeeded.
     let cleared = clear(launch).map_err(failed(&scratch.dir));
     let restored = restored?;
     cleared?;
@@ -194,25 +181,26 @@ async fn restore_with(
     Ok(restored)
 }
 
-/// Whether there is a place for data. What else lies in the directory is not replaced, and may be the store.
+/// Returns whether the directory is free of etcd data and owned by this user. Other files, such as a backup store, are
+/// allowed and left alone.
 fn takes_data(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<bool, InspectError> {
     let is_anothers = matches!(datadir::stranger(data_dir, wal_dir, None)?, Some(Contents::OtherOwner { .. }));
     let found = datadir::read(data_dir, wal_dir)?;
     Ok(!is_anothers && matches!(found, Contents::Absent | Contents::Empty))
 }
 
-/// Removes what an interrupted restore left; to be called at the start of a node as well.
+/// Removes the scratch directories of an interrupted restore. Also call this when a node starts.
 pub fn clear(launch: &Launch) -> io::Result<()> {
     clear_at(&launch.data_dir, launch.wal_dir.as_deref())
 }
 
-/// The same, where there is no launch yet.
+/// Like `clear`, for callers that have no `Launch` yet.
 pub fn clear_at(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<()> {
     let scratch = Scratch::at(data_dir, wal_dir);
     [Some(scratch.dir), scratch.wal].into_iter().flatten().try_for_each(|path| durable::remove_tree(&path))
 }
 
-/// How many bytes a restore that is under way has written so far, or about so many: a sign that it gets on.
+/// Returns roughly how many bytes a running restore has written, as a sign of progress.
 #[must_use]
 pub fn made_bytes(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> u64 {
     let scratch = Scratch::at(data_dir, wal_dir);
@@ -220,14 +208,14 @@ pub fn made_bytes(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> u64 {
     paths.into_iter().flatten().map(|path| durable::size_bytes(&path)).fold(0, u64::saturating_add)
 }
 
-/// Where a restore works.
+/// The scratch directories of a restore.
 struct Scratch {
     dir: Utf8PathBuf,
-    /// A log that stands elsewhere is made beside its place.
+    /// For a separate WAL directory, a sibling on the same file system.
     wal: Option<Utf8PathBuf>,
 }
 
-/// What a tool made.
+/// The directories that a restore tool writes.
 struct Made {
     dir: Utf8PathBuf,
     wal: Option<Utf8PathBuf>,
@@ -273,7 +261,8 @@ impl Scratch {
     ) -> Result<Made, RestoreError> {
         let length =
             fs_err::metadata(database).map_err(|source| RestoreError::Io { path: database.to_owned(), source })?;
-        // A stream ends in a digest of 32 bytes; a database alone is whole pages (etcdutl: `hasChecksum`).
+        // A streamed snapshot ends in a 32-byte checksum; a bare database has only whole pages (etcdutl's
+        // `hasChecksum`).
         let has_digest = length.len() % 512 == 32;
         let raised = Made { dir: self.dir.join("raised"), wal: None };
         let made = Made { dir: self.dir.join("made"), wal: self.wal.clone() };
@@ -290,7 +279,7 @@ impl Scratch {
     }
 }
 
-/// Checks what was made, puts it on the disk, and moves it to its place.
+/// Verifies the restored IDs, fsyncs the data, and renames it into the data directory.
 fn put_in_place(launch: &Launch, made: &Made, expected: Restored) -> Result<Restored, RestoreError> {
     let found = match datadir::inspect(&made.dir, made.wal.as_deref())? {
         Contents::Member(data) if data.cluster == expected.cluster && data.member == expected.member => None,
@@ -305,9 +294,10 @@ fn put_in_place(launch: &Launch, made: &Made, expected: Restored) -> Result<Rest
         move |source| RestoreError::Io { path, source }
     };
     durable::sync_tree(&made.dir).map_err(failed(&made.dir))?;
-    // Folders of a start that was cut short hold nothing, but a rename does not go over them.
+    // An interrupted start can leave directories that hold no data but would make the rename fail.
     quarantine::put_aside(&launch.data_dir, launch.wal_dir.as_deref(), "before-restore")?;
-    // The log first: without a database it is damage, and a database without a log might pass for a fresh one.
+    // Move the WAL first. After a crash, a WAL without a database is detected as corrupt, whereas a database without a
+    // WAL could be mistaken for a new member's.
     if let (Some(from), Some(to)) = (&made.wal, &launch.wal_dir) {
         durable::sync_tree(from).map_err(failed(from))?;
         durable::rename(from, to).map_err(failed(to))?;
@@ -369,7 +359,7 @@ async fn read_stderr(mut stderr: tokio::process::ChildStderr) -> String {
     String::from_utf8_lossy(&kept).into_owned()
 }
 
-/// Runs what waits for the disk on a thread of its own.
+/// Runs blocking disk work on tokio's blocking thread pool.
 async fn blocking<T: Send + 'static>(
     path: &Utf8Path,
     work: impl FnOnce() -> Result<T, RestoreError> + Send + 'static,

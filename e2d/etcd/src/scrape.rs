@@ -12,56 +12,51 @@ use hyper_util::rt::TokioIo;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The longest answer that is read. etcd's metrics have some 150 KB.
+/// The response size limit. etcd's metrics are about 150 KB.
 const LONGEST_ANSWER_BYTES: usize = 4 << 20;
-/// The most peers that are counted.
+/// The maximum number of peers whose traffic counters are kept.
 const MOST_PEERS: usize = 64;
 
-/// What etcd's metrics say. What a version does not have is `None` or zero.
+/// The etcd metrics that e2d uses. A metric that this etcd version lacks is `None` or zero.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Metrics {
-    /// Whether this member knows a leader.
     pub has_leader: Option<bool>,
-    /// Whether it leads.
     pub is_leader: Option<bool>,
-    /// Whether it is a learner.
     pub is_learner: Option<bool>,
-    /// The raft index that it has applied.
+    /// The applied raft index.
     pub applied: Option<u64>,
-    /// The raft index that it knows to be committed.
+    /// The committed raft index.
     pub committed: Option<u64>,
-    /// The revision of its keyspace.
+    /// The current revision of the keyspace.
     pub revision: Option<Revision>,
-    /// The revision of its users and roles.
+    /// The revision of the auth store, which holds users and roles.
     pub auth_revision: Option<u64>,
-    /// How often it saw the leader change since it runs.
+    /// The number of leader changes seen since etcd started.
     pub leader_changes: u64,
-    /// Bytes received of each other member since it runs.
+    /// Bytes received from each peer since etcd started.
     ///
-    /// A leader's count of each live member rises with every heartbeat. Anybody else's rises for the leader alone:
-    /// followers have nothing to tell each other, and what keeps their connections open is counted for nobody.
+    /// On the leader, each live peer's counter rises with every heartbeat. On other members, only the leader's counter
+    /// rises: followers send each other no raft messages, and connection keepalives are not attributed to a member.
     pub received_bytes: BTreeMap<MemberId, u64>,
-    /// The database file, in bytes.
+    /// The size of the database file.
     pub database_bytes: u64,
-    /// What of it is in use, in bytes.
+    /// The part of the database file that is in use.
     pub used_bytes: u64,
-    /// What it may grow to, in bytes; 0 for any size.
+    /// The database size limit, or 0 if there is none.
     pub quota_bytes: u64,
-    /// How long writes of the log took to reach the disk.
+    /// WAL fsync latency.
     pub log_sync: Latency,
 }
 
-/// Times that were measured since a process runs.
+/// The count and sum of a latency histogram, cumulative since etcd started.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct Latency {
-    /// How many.
     pub count: u64,
-    /// All together, in seconds.
     pub sum_seconds: f64,
 }
 
 impl Latency {
-    /// The mean of those that came since an earlier look; `None` if none came.
+    /// Returns the mean latency since an earlier scrape, or `None` if there are no new samples.
     #[must_use]
     pub fn mean_since(self, earlier: Self) -> Option<Duration> {
         let count = self.count.checked_sub(earlier.count).filter(|&count| count > 0)?;
@@ -69,49 +64,40 @@ impl Latency {
     }
 }
 
-/// Why nothing was learned. etcd is as it was.
+/// A failed HTTP request to the local etcd. These requests have no side effects.
 #[derive(Debug, thiserror::Error)]
 pub enum ScrapeError {
-    /// It did not answer in time.
     #[error("etcd request {path} timed out after {within:?}")]
     Timeout {
-        /// What was asked.
         path: &'static str,
-        /// How long it had.
+        /// The timeout.
         within: Duration,
     },
-    /// It cannot be reached.
     #[error("cannot connect to etcd at {socket}")]
     Connect {
-        /// Its socket.
         socket: String,
-        /// What the system said.
         source: std::io::Error,
     },
-    /// The answer broke off, or was too long.
+    /// The response was incomplete, too long or malformed.
     #[error("cannot read etcd's response to {path}: {what}")]
     Read {
-        /// What was asked.
         path: &'static str,
-        /// What happened.
         what: String,
     },
-    /// An answer with another status than was expected.
+    /// The response had an unexpected HTTP status.
     #[error("etcd returned HTTP {status} for {path}")]
     Status {
-        /// What was asked.
         path: &'static str,
-        /// The status.
         status: u16,
     },
 }
 
-/// Asks for the metrics, and keeps those that concern us.
+/// Scrapes etcd's metrics and parses those that e2d uses.
 pub async fn metrics(data_dir: &Utf8Path, within: Duration) -> Result<Metrics, ScrapeError> {
     Ok(parse(&all_metrics(data_dir, within).await?))
 }
 
-/// Asks for the metrics, and returns them as etcd says them: in the text format of Prometheus.
+/// Returns all of etcd's metrics in the Prometheus text format.
 pub async fn all_metrics(data_dir: &Utf8Path, within: Duration) -> Result<String, ScrapeError> {
     const PATH: &str = "/metrics";
     match get(data_dir, socket::METRICS, PATH, within).await? {
@@ -120,9 +106,9 @@ pub async fn all_metrics(data_dir: &Utf8Path, within: Duration) -> Result<String
     }
 }
 
-/// Asks whether etcd calls itself healthy: it has a leader, reads through raft, and no alarm is raised.
+/// Queries `/health`, which passes if etcd has a leader, can read through raft, and has no alarm.
 ///
-/// The reason why not is empty before 3.5.
+/// The inner error is etcd's reason, which is empty before 3.5.
 pub async fn health(data_dir: &Utf8Path, within: Duration) -> Result<Result<(), String>, ScrapeError> {
     #[derive(serde::Deserialize)]
     struct Health {
@@ -179,8 +165,8 @@ async fn get_at(socket: &Utf8Path, path: &'static str, within: Duration) -> Resu
                 Limited::new(answer.into_body(), LONGEST_ANSWER_BYTES).collect().await.map_err(|e| unread(&e))?;
             Ok((status, String::from_utf8_lossy(&body.to_bytes()).into_owned()))
         };
-        // The connection only has to be driven for as long as the answer is awaited. It ends before that only when it
-        // broke, and the answer then says so itself.
+        // Drive the connection only while waiting for the response. It finishes earlier only if it broke, and the
+        // response future then returns the error.
         tokio::pin!(answer, connection);
         tokio::select! {
             answer = &mut answer => answer,
@@ -190,8 +176,8 @@ async fn get_at(socket: &Utf8Path, path: &'static str, within: Duration) -> Resu
     tokio::time::timeout(within, asked).await.map_err(|_| ScrapeError::Timeout { path, within })?
 }
 
-/// What the names begin with that concern us: nearly all of some thousand lines are of no concern, and reading
-/// them all would be a large part of what a look costs.
+/// Prefixes of the metrics that e2d uses. Nearly all of the thousand or so lines are irrelevant, and parsing them would
+/// be a large part of a poll's cost.
 const CONCERNS: [&str; 6] = [
     "etcd_server_",
     "etcd_debugging_auth_revision",
@@ -201,7 +187,7 @@ const CONCERNS: [&str; 6] = [
     "etcd_network_peer_received_",
 ];
 
-/// Reads the text format of Prometheus, as far as it concerns us; what cannot be read is passed over.
+/// Parses the metrics that e2d uses from the Prometheus text format. Malformed lines are skipped.
 fn parse(text: &str) -> Metrics {
     let mut found = Metrics::default();
     let concerning = text.lines().filter(|line| CONCERNS.iter().any(|name| line.starts_with(name)));
@@ -225,7 +211,7 @@ fn parse(text: &str) -> Metrics {
             "etcd_disk_wal_fsync_duration_seconds_sum" => found.log_sync.sum_seconds = value,
             "etcd_network_peer_received_bytes_total" => {
                 let from = label.and_then(|label| label.strip_prefix("From=\"")?.strip_suffix('"')?.parse().ok());
-                // Member 0 is nobody: signs of life of the connections themselves.
+                // etcd counts connection keepalives under member ID 0.
                 if let Some(MemberId(id @ 1..)) = from
                     && found.received_bytes.len() < MOST_PEERS
                 {
@@ -238,7 +224,7 @@ fn parse(text: &str) -> Metrics {
     found
 }
 
-/// A sample's name, its labels as they stand, and its value.
+/// Parses a line into its metric name, raw labels and value.
 fn sample(line: &str) -> Option<(&str, Option<&str>, f64)> {
     if line.starts_with('#') {
         return None;
@@ -250,7 +236,7 @@ fn sample(line: &str) -> Option<(&str, Option<&str>, f64)> {
         let (name, value) = line.split_once(' ')?;
         (name, None, value)
     };
-    // A time may follow the value.
+    // A timestamp may follow the value.
     let value: f64 = value.split_whitespace().next()?.parse().ok()?;
     value.is_finite().then_some((name, label, value))
 }

@@ -20,18 +20,18 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 use tokio::process::{Child, Command};
 
-/// The socket for other members, of which there are none.
+/// The peer socket. etcd needs one, although there are no peers.
 const PEER: &str = "etcd-peer:0";
-/// A proxy that nobody can reach. Until it has forgotten the members that its data names, it would call them, and one that still runs might take
-/// it for the member that it is a copy of.
+/// An unreachable HTTP proxy that blocks outgoing peer connections. etcd dials the members in its data until it has
+/// removed them, and a live member could mistake this copy for the original.
 const NOWHERE: &str = "http://127.0.0.1:0";
-/// The name of its log file.
+/// The name of the temporary etcd's log file.
 pub const LOG: &str = "etcd.log";
-/// How often it is asked whether it serves.
+/// The interval between readiness checks.
 const ASK_EVERY: Duration = Duration::from_millis(50);
 const METRICS_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A server that runs.
+/// A running temporary etcd.
 #[derive(Debug)]
 pub struct Scratch {
     child: Child,
@@ -39,35 +39,31 @@ pub struct Scratch {
     dir: Utf8PathBuf,
 }
 
-/// Why there is no such server. Only its own folder was changed.
+/// A failure to start a temporary etcd. Only its own directory was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum ScratchError {
-    /// Its folder could not be prepared.
+    /// Its directory could not be prepared.
     #[error("cannot prepare {dir} for a temporary etcd")]
     Io {
-        /// The folder.
         dir: Utf8PathBuf,
-        /// What the system said.
         source: io::Error,
     },
-    /// It ended.
+    /// etcd exited before it was ready.
     #[error("temporary etcd ({program}) exited with {status}: {said}")]
     Ended {
-        /// The program.
         program: Utf8PathBuf,
-        /// How.
         status: ExitStatus,
         /// The error that it logged.
         said: String,
     },
-    /// It cannot be asked.
+    /// A call to the temporary etcd failed.
     #[error("cannot query the temporary etcd")]
     Ask(#[from] CallError),
 }
 
 impl Scratch {
-    /// Starts a server as the only member of whatever cluster the data in `dir/data` is of, and waits until it serves: for as long as
-    /// it loads. Its sockets and its log are in `dir`, which must be private and used by nobody else.
+    /// Starts a single-member etcd on the data in `dir/data`, and waits without a timeout until it serves. Its sockets
+    /// and log are created in `dir`, which must be private and not otherwise in use.
     pub async fn start(program: &Program, dir: &Utf8Path) -> Result<Self, ScratchError> {
         let failed = |source| ScratchError::Io { dir: dir.to_owned(), source };
         for name in [socket::CLIENT, PEER, LOG] {
@@ -105,20 +101,19 @@ impl Scratch {
         }
     }
 
-    /// Reaches it.
     #[must_use]
     pub fn client(&self) -> &Client {
         &self.client
     }
 
-    /// Ends it. Its data is not worth an orderly stop.
+    /// Kills the server. Its data is disposable, so no graceful shutdown is needed.
     pub async fn end(mut self) {
-        // It can only have ended already.
+        // This fails only if the process has already exited.
         let _ = self.child.kill().await;
     }
 }
 
-/// What holds for each of them: no other member, no quota, no compaction, nobody who waits for its disk.
+/// Returns the flags of a temporary etcd: a single member, with no quota, compaction or fsync.
 fn arguments(program: &Program) -> Vec<String> {
     let (client, peer) = (format!("unix://{}", socket::CLIENT), format!("unix://{PEER}"));
     let mut arguments = vec![
@@ -127,7 +122,7 @@ fn arguments(program: &Program) -> Vec<String> {
         format!("--listen-client-urls={client}"),
         format!("--advertise-client-urls={client}"),
         format!("--listen-peer-urls={peer}"),
-        // It elects itself, and nobody else can.
+        // A single member always wins the election, so short timeouts are safe.
         "--heartbeat-interval=10".to_owned(),
         "--election-timeout=100".to_owned(),
         "--quota-backend-bytes=-1".to_owned(),

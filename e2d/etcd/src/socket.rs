@@ -21,10 +21,10 @@ pub const CLIENT_TLS: &str = "etcd-client-tls:0";
 /// The socket for `/health`, `/readyz` and `/metrics`, in [`crate::datadir::home`].
 pub const METRICS: &str = "etcd-metrics:0";
 
-/// The longest path that fits into a socket address, without the terminating zero.
+/// The longest path that fits in a Unix socket address, excluding the terminating NUL.
 const LONGEST_PATH: usize = 107;
 
-/// Connects to a socket, however long its path is.
+/// Connects to a Unix socket, even if its path is too long for a socket address.
 pub async fn connect(socket: &Utf8Path) -> io::Result<UnixStream> {
     if socket.as_str().len() <= LONGEST_PATH {
         return UnixStream::connect(socket).await;
@@ -46,7 +46,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let deep = Utf8Path::from_path(dir.path()).unwrap().join("d".repeat(120));
         std::fs::create_dir(&deep).unwrap();
-        // Bound by a short way in, as etcd does by its working directory.
+        // Bind through a short path, as etcd does by using its working directory.
         let folder = std::fs::File::open(&deep).unwrap();
         let listener =
             tokio::net::UnixListener::bind(format!("/proc/self/fd/{}/{CLIENT}", folder.as_raw_fd())).unwrap();

@@ -75,7 +75,7 @@ impl Stall {
     }
 
     fn count(&mut self, before: &Sample, now: &Sample) {
-        // Before its metrics are up, a starting etcd logs each peer that it waited for in vain.
+        // Before its metrics are available, a starting etcd shows progress by logging each peer that timed out.
         let is_starting = self.applied.is_none() && now.log_bytes != before.log_bytes;
         if now.read_bytes != before.read_bytes || now.defragments || is_starting {
             (self.stalled, self.cpu_ticks) = (Duration::ZERO, 0);

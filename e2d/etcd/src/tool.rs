@@ -29,11 +29,11 @@ fn deprioritize() {
     let _ = score.and_then(|score| rustix::io::write(score, b"1000"));
 }
 
-/// Has a program end by SIGKILL when whoever starts it does, and when its handle is dropped.
+/// Makes the command's process receive SIGKILL when its parent exits (`PR_SET_PDEATHSIG`) or its handle is dropped.
 ///
-/// To the kernel that is a thread. Those that run tasks live as long as their runtime; one for what blocks does not, and
-/// must not start a program this way. The program must have run before, if only to say its version: what the kernel
-/// takes for none is given to a shell here.
+/// The signal fires when the spawning thread exits. Runtime worker threads live as long as the runtime, but
+/// `spawn_blocking` threads do not, and must not spawn such a command. The binary must have been run before, for
+/// example for its version, because this way of spawning passes a file that the kernel cannot execute to a shell.
 #[expect(unsafe_code, reason = "only between fork and exec can a process ask for this")]
 pub(crate) fn ends_with_us(command: &mut Command) {
     let us = Pid::from_raw(std::process::id().cast_signed());
@@ -43,7 +43,7 @@ pub(crate) fn ends_with_us(command: &mut Command) {
             deprioritize();
         }
         set_parent_process_death_signal(Some(Signal::KILL))?;
-        // We may have died before it was asked for.
+        // The parent may have exited before the signal was set.
         if getppid() == us { Ok(()) } else { Err(Errno::SRCH.into()) }
     };
     // SAFETY: it only makes system calls, and neither allocates nor takes a lock.

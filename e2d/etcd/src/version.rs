@@ -7,16 +7,12 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
 
-/// A minor version of etcd that is supported.
+/// A supported minor version of etcd.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Minor {
-    /// 3.4
     V3_4,
-    /// 3.5
     V3_5,
-    /// 3.6
     V3_6,
-    /// 3.7
     V3_7,
 }
 
@@ -37,72 +33,68 @@ impl fmt::Display for Minor {
     }
 }
 
-/// The version of an etcd program: a supported minor version and a patch number.
+/// The version of an etcd binary: a supported minor version and a patch number.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct EtcdVersion {
-    /// Major and minor part.
+    /// The major and minor version.
     pub minor: Minor,
-    /// Patch part.
     pub patch: u16,
 }
 
-/// Why a text is not the version of an etcd that can be used. Nothing was changed.
+/// An invalid or unsupported etcd version.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum VersionError {
-    /// The text holds no version at all.
+    /// The text is not a version number.
     #[error("{text:?} is not an etcd version: expected MAJOR.MINOR.PATCH")]
     Unreadable {
-        /// What was given, cut to 80 characters.
+        /// The input, truncated to 80 characters.
         text: String,
     },
-    /// An etcd from before 3.4.
+    /// Older than 3.4.
     #[error("etcd {found} is too old: 3.4 to 3.7 are supported")]
     TooOld {
-        /// The version that was found.
         found: String,
     },
-    /// An etcd that came out after this program.
+    /// Newer than this release of e2d supports.
     #[error("etcd {found} is too new: 3.4 to 3.7 are supported")]
     TooNew {
-        /// The version that was found.
         found: String,
     },
 }
 
 impl EtcdVersion {
-    /// A version by its parts.
     #[must_use]
     pub const fn new(minor: Minor, patch: u16) -> Self {
         Self { minor, patch }
     }
 
-    /// Reads the first line of `etcd --version`, `etcdutl version` or `etcdctl version`: `… version: 3.5.35`.
+    /// Parses the first line of `etcd --version`, `etcdutl version` or `etcdctl version`: `… version: 3.5.35`.
     pub fn from_banner(banner: &str) -> Result<Self, VersionError> {
         let line = banner.lines().next().unwrap_or_default();
         line.rsplit(' ').next().unwrap_or_default().parse()
     }
 
-    /// Whether flags that later lost it still have the prefix `--experimental-`; from 3.7 on the prefixed names are
-    /// unknown flags, and end the process.
+    /// Returns whether this version needs the `--experimental-` prefix on flags that later dropped it. From 3.7, the
+    /// prefixed names are unknown flags and make etcd exit.
     #[must_use]
     pub fn prefixes_experimental(self) -> bool {
         self.minor <= Minor::V3_5
     }
 
-    /// Whether the hashes taken at each compaction can be compared between members: 3.5.5.
+    /// Returns whether etcd can compare compaction hashes between members (3.5.5 and later).
     #[must_use]
     pub fn checks_compact_hashes(self) -> bool {
         self >= Self::new(Minor::V3_5, 5)
     }
 
-    /// Whether fsync can be switched off, for tests: 3.5.
+    /// Returns whether etcd supports `--unsafe-no-fsync` (3.5 and later).
     #[must_use]
     pub fn can_skip_fsync(self) -> bool {
         self.minor >= Minor::V3_5
     }
 
-    /// Whether `/livez` and `/readyz` are served: 3.4.29, 3.5.11, 3.6.
+    /// Returns whether etcd serves `/livez` and `/readyz` (from 3.4.29, 3.5.11 and 3.6).
     #[must_use]
     pub fn serves_readyz(self) -> bool {
         match self.minor {
@@ -112,7 +104,7 @@ impl EtcdVersion {
         }
     }
 
-    /// Whether an `etcdutl` of this version can raise the revision of what it restores: 3.5.10.
+    /// Returns whether `etcdutl` can bump the revision during a restore (3.5.10 and later).
     #[must_use]
     pub fn bumps_revisions(self) -> bool {
         self >= Self::new(Minor::V3_5, 10)

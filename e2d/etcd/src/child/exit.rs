@@ -7,51 +7,50 @@
 use super::process::Status;
 use serde::Deserialize;
 
-/// An end and its cause.
+/// Details of an etcd exit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exit {
-    /// Why.
     pub cause: Cause,
-    /// The exit code, if it ended by itself and was our child.
+    /// The exit code. `None` if etcd died from a signal or was not a child of this process.
     pub code: Option<i32>,
-    /// The signal that ended it, if one did and it was our child.
+    /// The terminating signal. `None` if etcd exited normally or was not a child of this process.
     pub signal: Option<i32>,
-    /// The last lines that tell of it, oldest first: at most [`MOST_LINES`] of at most [`LONGEST_LINE`] characters.
+    /// The relevant final log lines, oldest first: at most [`MOST_LINES`] of at most [`LONGEST_LINE`] characters.
     pub lines: Vec<String>,
     /// The log line that explains the exit, if one does. A process that was killed has none.
     pub error: Option<String>,
 }
 
-/// Why an etcd ended.
+/// Why etcd exited.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// It was asked to, and closed in order.
+    /// It shut down gracefully on request.
     Stopped,
-    /// The others removed this member: its data must never be used again.
+    /// The member was removed from the cluster. Its data must never be used again.
     RemovedFromCluster,
-    /// Its log, its database or its comparison with the others shows damaged data.
+    /// The WAL or database is corrupt, or the data is inconsistent with the peers'.
     DataCorrupt,
     /// The file system is full.
     DiskFull,
-    /// A port of its is taken by somebody else.
+    /// Another process has bound one of etcd's ports.
     PortInUse,
     /// The data was written by a newer etcd.
     NewerData,
-    /// A certificate, key or authority cannot be read or does not fit.
+    /// A certificate, key or CA is unreadable or does not match.
     Certificate,
-    /// It does not know a flag, or not its value.
+    /// A flag is unknown or has an invalid value.
     BadFlag,
     /// A panic for another reason.
     Panicked,
-    /// By a signal other than the one that asks it to stop, or without a word and unwatched.
+    /// It died from a signal other than SIGTERM, or its exit status is unknown and it logged no reason.
     Killed,
     /// Anything else.
     Other,
 }
 
 impl Exit {
-    /// The same end, where the log had no word for it, on a disk with so much room: its log is on the disk that is
-    /// full, and may have had none for the last words either.
+    /// Attributes an unexplained exit to a full disk if little space is left. The log is on the same disk, so etcd may
+    /// have been unable to write its final error.
     pub(super) fn on_a_disk_with(mut self, available_bytes: u64) -> Self {
         if self.cause == Cause::Other && available_bytes < LEAST_ROOM_BYTES {
             self.cause = Cause::DiskFull;
@@ -60,8 +59,8 @@ impl Exit {
     }
 }
 
-/// With less room than this an unexplained end is laid to the disk. The next segment of the log takes 64 MB, and a
-/// write that fails leaves some of what it wanted.
+/// Below this much free space, an unexplained exit counts as a full disk. It is not zero because the next WAL segment
+/// needs 64 MB, and a failed write leaves part of that unused.
 const LEAST_ROOM_BYTES: u64 = 16 << 20;
 
 /// How many lines an [`Exit`] keeps.
@@ -69,7 +68,7 @@ pub const MOST_LINES: usize = 8;
 /// How many characters of a line an [`Exit`] keeps.
 pub const LONGEST_LINE: usize = 400;
 
-/// Messages of fatal, panic and error lines, by the cause that they stand for; the first that is found decides.
+/// Substrings of fatal, panic and error log lines, by cause. The first cause that matches wins.
 const SIGNS: &[(Cause, &[&str])] = &[
     (Cause::DiskFull, &["no space left on device", "disk quota exceeded"]),
     (Cause::PortInUse, &["bind: address already in use"]),
@@ -127,16 +126,16 @@ struct Line<'a> {
     error: Option<serde_json::Value>,
 }
 
-/// One line, reduced to what may be repeated.
+/// A log line, reduced to the parts that are safe to quote.
 struct Read {
     grave: bool,
     fatal: bool,
-    /// Whether this is plain text, or a log entry with an error that is more than information.
+    /// Whether the line could explain an exit: plain text, an error, or a warning with an `error` field.
     suspect: bool,
     text: String,
 }
 
-/// Says why an etcd ended, from its status, if that is known, and the end of its log.
+/// Determines why etcd exited from its exit status, if known, and the tail of its log.
 pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
     let lines: Vec<Read> = tail.lines().filter(|line| !line.trim().is_empty()).map(read).collect();
     let (code, signal) = match status {
@@ -152,7 +151,7 @@ pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
     } else if let Some(first) = fatal {
         of_signs(lines.get(first..).unwrap_or_default())
     } else if signal == Some(TERM) || lines.iter().any(|line| line.text.contains(ASKED)) {
-        // With SIGTERM etcd ends itself by the same signal, after it has closed; as process 1 with code 0.
+        // After a graceful shutdown, etcd kills itself with SIGTERM. As PID 1 it exits with code 0 instead.
         Cause::Stopped
     } else if status.is_none() {
         Cause::Killed
@@ -203,7 +202,7 @@ fn is_panic(text: &str) -> bool {
     text.starts_with("panic: ") || text.starts_with("fatal error: ") || text.starts_with("unexpected fault address")
 }
 
-/// The lines worth keeping: from the first fatal one on without a panic's stack, else the last ones.
+/// Selects the lines to report: the errors from the first fatal line on, without stack traces, or else the last lines.
 fn telling(lines: Vec<Read>, fatal: Option<usize>) -> Vec<String> {
     let texts = |lines: &mut dyn Iterator<Item = Read>| lines.map(|line| line.text).collect();
     if let Some(first) = fatal {
@@ -225,10 +224,10 @@ fn read(line: &str) -> Read {
         let suspect = grave || (level == "warn" && !error.is_empty());
         return Read { grave, fatal, suspect, text: cut(&format!("{msg}{error}")) };
     }
-    // Before its logger is set up etcd writes plain lines, and a panic is one always.
+    // etcd writes plain text before its logger is initialized, and panics are always plain text.
     let fatal = is_panic(line) || is_bad_flag(line);
     let grave = fatal || line.starts_with("[signal ");
-    // Anything else may be a stack trace, a usage text or a torn line: only its beginning, and only if it is no JSON.
+    // This may be a stack trace, usage text or a torn line. Truncate it, and drop partial JSON entirely.
     let text = if line.starts_with('{') { String::new() } else { cut(line) };
     Read { grave, fatal, suspect: !text.is_empty(), text }
 }
@@ -241,7 +240,7 @@ mod tests {
         classify(status, log).cause
     }
 
-    /// Lines as etcd 3.4.23, 3.5.35, 3.6.16 and 3.7.3 wrote them.
+    /// Uses log lines from etcd 3.4.23, 3.5.35, 3.6.16 and 3.7.3.
     #[test]
     fn each_death_is_known_by_its_last_words() {
         let fatal = |error: &str| format!(r#"{{"level":"fatal","ts":"t","msg":"discovery failed","error":"{error}"}}"#);

@@ -4,10 +4,10 @@ use super::process;
 use e2d_core::id::Digest;
 use std::collections::BTreeMap;
 
-/// What etcd reads only where there is no data yet.
+/// Flags that etcd reads only when its data directory is empty.
 const AT_BIRTH: &[&str] = &["initial-cluster", "initial-cluster-state", "initial-cluster-token"];
 
-/// The arguments of a process as the kernel shows them, if they are those of this digest.
+/// Reads a process's arguments from `/proc`. Returns `None` unless they match `digest`.
 pub(super) fn of(pid: i32, digest: Digest) -> Option<Vec<String>> {
     let line = std::fs::read(format!("/proc/{pid}/cmdline")).ok()?;
     let line = String::from_utf8(line).ok()?;
@@ -15,8 +15,7 @@ pub(super) fn of(pid: i32, digest: Digest) -> Option<Vec<String>> {
     (process::digest(&args) == digest).then_some(args)
 }
 
-/// The names of the flags that one list has otherwise than the other, in alphabetical order, but for those that count
-/// only at a member's birth.
+/// Returns the sorted names of the flags that differ between the two lists, ignoring bootstrap-only flags.
 pub(super) fn differences(running: &[String], wanted: &[String]) -> Vec<String> {
     let (running, wanted) = (by_name(running), by_name(wanted));
     let mut names: Vec<&str> = running.keys().chain(wanted.keys()).copied().collect();

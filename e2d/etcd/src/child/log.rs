@@ -15,13 +15,13 @@ use fs_err::os::unix::fs::OpenOptionsExt;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 
-/// The size past which the log is set aside.
+/// The size above which the log is rotated.
 const LIMIT_BYTES: u64 = 16 << 20;
 
-/// How much of its end is read to learn of a death: room for a panic with many goroutines.
+/// How much of the log's tail is read to explain an exit: enough for a panic with many goroutines.
 const TAIL_BYTES: u64 = 256 << 10;
 
-/// Opens the log for a new run, with the line that begins it.
+/// Opens the log for a new run and writes the run's start marker.
 pub(super) fn open(home: &Utf8Path, run: RunId) -> io::Result<File> {
     trim(home)?;
     let mut file = fs_err::OpenOptions::new().create(true).append(true).mode(0o600).open(current(home))?;
@@ -29,7 +29,7 @@ pub(super) fn open(home: &Utf8Path, run: RunId) -> io::Result<File> {
     Ok(file.into_parts().0)
 }
 
-/// Sets the log aside if it is too long; `false` if it is not.
+/// Rotates the log if it exceeds the limit, and returns whether it did.
 pub(super) fn trim(home: &Utf8Path) -> io::Result<bool> {
     trim_past(home, LIMIT_BYTES, durable::free_bytes(home)?)
 }
@@ -46,7 +46,7 @@ fn trim_past(home: &Utf8Path, limit: u64, room: u64) -> io::Result<bool> {
     }
     let temporary = home.join("etcd.log.1.tmp");
     if let Err(error) = set_aside(&mut file, &temporary, &earlier(home)) {
-        // Half a copy helps nobody, and takes room on a disk that may have none.
+        // A partial copy is useless and wastes space on a disk that may be full.
         let _ = std::fs::remove_file(&temporary);
         return Err(error);
     }
@@ -60,10 +60,10 @@ fn set_aside(file: &mut fs_err::File, temporary: &Utf8Path, place: &Utf8Path) ->
     fs_err::rename(temporary, place)
 }
 
-/// The end of what this run wrote; empty if it wrote nothing. Bytes that are not UTF-8 are replaced.
+/// Returns the tail of this run's log output, which may be empty. Invalid UTF-8 is replaced.
 ///
-/// Where the line that begins the run is out of sight, the end of the log is this run's alone, but what was set aside
-/// may be anybody's: it counts only behind that line, or an older run's last words would stand for this one's.
+/// If the run's marker is not in the tail of the current log, that whole tail belongs to this run. The rotated log is
+/// used only after the marker, so that an earlier run's final errors are not attributed to this one.
 pub(super) fn tail(home: &Utf8Path, run: RunId) -> io::Result<String> {
     let marker = marker(run);
     let text = end_of(&current(home))?;
@@ -129,7 +129,7 @@ mod tests {
         assert_eq!(tail(home, run).unwrap(), "\nearly\nlate\n");
     }
 
-    /// Without room for a copy nothing is copied, and one that fails leaves no part of itself.
+    /// Rotation is skipped without enough free space, and a failed copy is removed.
     #[test]
     fn a_copy_that_has_no_room_is_not_left_behind() {
         let dir = tempfile::tempdir().unwrap();
@@ -142,7 +142,7 @@ mod tests {
         assert_eq!(std::fs::metadata(current(home)).unwrap().len(), 100, "nothing is lost");
     }
 
-    /// A run that wrote much since it began is judged by its own words, not by those of a run before it.
+    /// When a run's marker is beyond the tail, the rotated log of an earlier run must not be attributed to it.
     #[test]
     fn what_was_set_aside_speaks_for_its_own_run_alone() {
         let dir = tempfile::tempdir().unwrap();

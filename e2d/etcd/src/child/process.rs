@@ -12,28 +12,26 @@ use serde::{Deserialize, Serialize};
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
 
-/// One process on one boot of one machine.
+/// Uniquely identifies a process, even across PID reuse and reboots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Identity {
     pid: i32,
-    /// Ticks since boot, field 22 of `/proc/PID/stat`.
+    /// The start time in clock ticks since boot: field 22 of `/proc/PID/stat`.
     start: u64,
-    /// The kernel's random id of this boot.
+    /// The kernel's random boot ID.
     #[serde(with = "hex")]
     boot: u128,
 }
 
-/// How a process ended.
+/// A process's exit status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Status {
-    /// By itself.
     Code(i32),
-    /// By a signal.
     Signal(i32),
 }
 
 impl Identity {
-    /// The identity of a process that cannot end unseen, or whose identity is checked again.
+    /// Reads a process's identity. The caller must prevent PID reuse, or verify the identity again later.
     pub(super) fn of(pid: i32) -> io::Result<Self> {
         Ok(Self { pid, start: start_time(pid)?, boot: boot_id()? })
     }
@@ -42,46 +40,46 @@ impl Identity {
         self.pid
     }
 
-    /// A descriptor of the process with this number.
+    /// Opens a pidfd for whichever process currently has this PID.
     pub(super) fn open(&self) -> io::Result<OwnedFd> {
         let pid = Pid::from_raw(self.pid).ok_or_else(|| invalid("invalid PID 0"))?;
         Ok(rustix::process::pidfd_open(pid, PidfdFlags::empty())?)
     }
 
-    /// A descriptor of this very process, or `None` when it is gone.
+    /// Opens a pidfd for exactly this process, or returns `None` if it no longer exists.
     pub(super) fn reopen(&self) -> io::Result<Option<OwnedFd>> {
         if boot_id()? != self.boot {
             return Ok(None);
         }
         match self.open() {
-            // The number may have changed hands just before: whom the descriptor holds is settled now.
+            // The PID may have been reused. Check after opening, because the pidfd then refers to a fixed process.
             Ok(pidfd) => Ok(self.is_alive().then_some(pidfd)),
             Err(e) if e.raw_os_error() == Some(rustix::io::Errno::SRCH.raw_os_error()) => Ok(None),
             Err(e) => Err(e),
         }
     }
 
-    /// Whether the process is there; one that ended and was not waited for by us still is.
+    /// Returns whether the process exists. An unreaped zombie still does.
     pub(super) fn is_alive(&self) -> bool {
         start_time(self.pid).is_ok_and(|start| start == self.start)
     }
 }
 
-/// Whether the process has ended, whoever has waited for it.
+/// Returns whether the process has exited, whether or not it has been reaped.
 pub(super) fn has_ended(pidfd: &OwnedFd) -> bool {
-    // A descriptor of a process is readable from its end on.
+    // A pidfd becomes readable when its process exits.
     let mut ended = [PollFd::new(pidfd, PollFlags::IN)];
     rustix::event::poll(&mut ended, Some(&Timespec::default())).is_ok_and(|count| count > 0)
 }
 
-/// Takes the status of an ended child; `None` when it was never a child of ours.
+/// Reaps an exited child and returns its status. Returns `None` if it is not a child of this process.
 pub(super) fn reap(pidfd: &OwnedFd) -> Option<Status> {
     let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG;
     let status = rustix::process::waitid(WaitId::PidFd(pidfd.as_fd()), options).ok()??;
     status.exit_status().map(Status::Code).or(status.terminating_signal().map(Status::Signal))
 }
 
-/// The process whose environment holds `name=value`, among those that can be looked at.
+/// Finds a process with `name=value` in its environment. Processes with an unreadable environment are skipped.
 pub(super) fn with_environment(name: &str, value: &str) -> io::Result<Option<Identity>> {
     let wanted = format!("{name}={value}").into_bytes();
     let is_it = |pid| {
@@ -94,10 +92,10 @@ pub(super) fn with_environment(name: &str, value: &str) -> io::Result<Option<Ide
     }
 }
 
-/// Who uses a data directory, if anybody does.
+/// Returns the process that is using a data directory, if any.
 ///
-/// It is asked in two ways, because a starting etcd does not hold the lock yet, and a process of another name space
-/// cannot be seen.
+/// Checks both command lines and the database lock: a starting etcd does not hold the lock yet, and a process in
+/// another PID namespace is not visible.
 pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     let data_dir_flag = format!("--data-dir={data_dir}").into_bytes();
     let runs_on_it = |pid| {
@@ -117,7 +115,7 @@ pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
         Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(e) => return Err(e),
     };
-    // Shared, so that two that only look do not see each other; given back when the file is closed.
+    // A shared lock, so that concurrent checks do not detect each other. Closing the file releases it.
     match rustix::fs::flock(&database, FlockOperation::NonBlockingLockShared) {
         Ok(()) => Ok(None),
         Err(rustix::io::Errno::WOULDBLOCK) => Ok(Some(User::Unseen)),
@@ -125,12 +123,11 @@ pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     }
 }
 
-/// A digest of an argument list.
 pub(super) fn digest(args: &[String]) -> Digest {
     Digest::of(args.join("\0").as_bytes())
 }
 
-/// 128 random bits of the kernel.
+/// Returns a random UUID from the kernel.
 pub(super) fn random() -> io::Result<u128> {
     uuid("/proc/sys/kernel/random/uuid")
 }
@@ -154,7 +151,7 @@ fn start_time(pid: i32) -> io::Result<u64> {
         .ok_or_else(|| invalid("cannot parse the process start time"))
 }
 
-/// Field 22; the second is the program's name in parentheses, and may hold anything.
+/// Parses field 22. Field 2 is the command name in parentheses, which may contain any character.
 fn parse_start_time(stat: &str) -> Option<u64> {
     let (_, after_name) = stat.rsplit_once(')')?;
     after_name.split_whitespace().nth(19)?.parse().ok()

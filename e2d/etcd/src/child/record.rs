@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::io;
 
-/// One start of etcd: random, given to the process in its environment and to its log.
+/// A random ID for one start of etcd. It is set in the process's environment and written to its log.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub struct RunId(u128);
 
@@ -41,20 +41,18 @@ impl fmt::Debug for RunId {
     }
 }
 
-/// How an etcd was started.
+/// The contents of the state file: how an etcd process was started.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Which start.
     pub run: RunId,
-    /// Which process, once there is one.
+    /// `None` until the process has been spawned.
     pub(super) identity: Option<Identity>,
-    /// The digest of its argument list.
+    /// The digest of etcd's argument list.
     pub args: Digest,
-    /// The program's path at that time; it may have been replaced since.
+    /// The binary's path at the time of the start. The file may have been replaced since.
     pub program: Utf8PathBuf,
-    /// The program's version.
     pub version: EtcdVersion,
-    /// Who may talk to it.
+    /// Whether the client port is open.
     pub gate: Gate,
 }
 
@@ -72,7 +70,7 @@ struct Stored {
 }
 
 impl Record {
-    /// Makes it durable.
+    /// Writes the state file durably.
     pub(super) fn save(&self, home: &Utf8Path) -> io::Result<()> {
         let stored = Stored {
             format: FORMAT,
@@ -86,8 +84,8 @@ impl Record {
         durable::write(&path(home), &serde_json::to_vec(&stored)?)
     }
 
-    /// Says which process it is about. Where that cannot be made durable, the process is found by the run that its
-    /// environment names: it is supervised all the same.
+    /// Adds the process identity and saves the state file. A failure is only logged, because the process can still be
+    /// found by the run ID in its environment.
     pub(super) fn complete(&mut self, identity: Identity, home: &Utf8Path) {
         self.identity = Some(identity);
         if let Err(error) = self.save(home) {
@@ -100,8 +98,8 @@ impl Record {
         }
     }
 
-    /// Reads it; `None` when there is none, or none that can be read: a process that runs all the same is then found
-    /// by its command line and by its lock.
+    /// Reads the state file. Returns `None` if it is missing or invalid; a running etcd is then still detected by its
+    /// command line or its database lock.
     pub(super) fn load(home: &Utf8Path) -> io::Result<Option<Self>> {
         let bytes = match fs_err::read(path(home)) {
             Ok(bytes) => bytes,
@@ -133,7 +131,7 @@ impl Record {
         Ok(Self { run: RunId(run), identity, args, program, version, gate })
     }
 
-    /// Removes it.
+    /// Deletes the state file.
     pub(super) fn forget(home: &Utf8Path) -> io::Result<()> {
         durable::remove(&path(home))
     }

@@ -12,23 +12,21 @@ use etcd_client::{EventType, WatchOptions, WatchStream};
 use prost::Message as _;
 use std::collections::VecDeque;
 
-/// The largest message that is taken: one change of the largest size that etcd can be told to take, and then some.
+/// The largest watch response that is accepted: the largest request that etcd can be configured for, plus headroom.
 const MAX_MESSAGE_BYTES: usize = 64 * 1024 * 1024;
 
-/// One change of one key.
+/// A put or deletion of one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// The revision that it belongs to.
     pub revision: Revision,
-    /// Whether the key was deleted.
     pub deletion: bool,
-    /// The lease that the key is bound to now; 0 for none.
+    /// The ID of the lease that the key is now attached to, or 0.
     pub lease: i64,
-    /// The bytes of etcd's `mvccpb.KeyValue`; of a deletion, only the key in it.
+    /// An encoded `mvccpb.KeyValue`. For a deletion, only the key is set.
     pub record: Vec<u8>,
 }
 
-/// A cluster's changes on their way.
+/// A watch stream of all changes in a cluster, grouped by revision.
 pub struct Changes {
     client: Client,
     /// `None` until the watch is reopened at `from`.
@@ -36,15 +34,15 @@ pub struct Changes {
     /// The revision after the last complete response.
     from: Revision,
     fragments: bool,
-    /// What came of a revision whose rest is still to come.
+    /// The changes received so far for a revision that may be incomplete.
     pending: Vec<Change>,
     ready: VecDeque<Vec<Change>>,
 }
 
 impl Client {
-    /// Follows all changes from a revision on, that one included as far as no compaction has dropped it.
+    /// Watches all keys, starting at revision `from` inclusive, unless it has been compacted.
     ///
-    /// Nothing ends the stream but an error; [`Kind::Compacted`] says that changes behind this revision are lost.
+    /// The stream ends only with an error. [`Kind::Compacted`] means that changes since this revision are lost.
     pub async fn follow(&self, from: Revision) -> Result<Changes, CallError> {
         let (client, pending, ready) = (self.clone(), Vec::new(), VecDeque::new());
         let stream = Some(self.watch(from, false).await?);
@@ -58,7 +56,7 @@ impl Client {
         self.wait(self.asks("watch"), watcher.watch(b"", Some(options))).await
     }
 
-    /// How long a lease was granted for, in seconds; `None` if there is none of this id any more.
+    /// Returns the TTL that a lease was granted with, in seconds, or `None` if the lease no longer exists.
     pub async fn lease_ttl(&self, lease: i64) -> Result<Option<i64>, CallError> {
         let answer = self.wait(self.asks("get lease TTL"), self.raw.lease_client().time_to_live(lease, None)).await?;
         Ok((answer.ttl() >= 0).then(|| answer.granted_ttl()))
@@ -66,7 +64,7 @@ impl Client {
 }
 
 impl Changes {
-    /// The changes of the next revision. Waits for as long as there is none; nothing is lost when the future is dropped.
+    /// Waits for the next revision and returns its changes. Cancel-safe.
     pub async fn next(&mut self) -> Result<Vec<Change>, CallError> {
         loop {
             if let Some(revision) = self.ready.pop_front() {
@@ -116,7 +114,7 @@ impl Changes {
             }
             self.pending.push(Change { revision, deletion, lease, record: kv.encode_to_vec() });
         }
-        // A message holds whole revisions, unless it says that it goes on.
+        // A response ends on a revision boundary unless it is marked as a fragment.
         if !is_part && let Some(last) = self.pending.last() {
             self.from = self.from.max(Revision(last.revision.0 + 1));
             if self.fragments {

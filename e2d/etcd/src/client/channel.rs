@@ -19,19 +19,17 @@ use tokio::sync::watch;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
-/// How long one attempt to connect may take.
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
-/// How often an idle stream is asked for a sign of life. etcd hangs up on who asks more than once in 5 s.
+/// The HTTP/2 ping interval on an idle stream. etcd disconnects clients that ping more than once in 5 s.
 const SIGN_OF_LIFE_EVERY: Duration = Duration::from_secs(10);
-/// How long that sign may take.
 const SIGN_OF_LIFE_WITHIN: Duration = Duration::from_secs(5);
 
-/// Where a member is.
+/// The client endpoint of an etcd member.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Place {
-    /// A Unix socket, its path of any length.
+    /// A Unix socket. The path may have any length.
     Unix(Utf8PathBuf),
-    /// `HOST:PORT`, with brackets round an IPv6 address.
+    /// `HOST:PORT`, with brackets around an IPv6 address.
     Tcp(String),
 }
 
@@ -44,12 +42,12 @@ impl fmt::Display for Place {
     }
 }
 
-/// TLS towards a member.
+/// Client TLS settings for connecting to a member.
 #[derive(Clone)]
 pub struct TlsSettings {
-    /// Whom the member's certificate must name.
+    /// The name that the member's certificate must be valid for.
     pub name: ServerName<'static>,
-    /// The newest settings; each connection takes those of its moment. The protocols they offer do not matter.
+    /// Each new connection uses the latest value. Its ALPN protocols are ignored.
     pub config: watch::Receiver<Arc<ClientConfig>>,
 }
 
@@ -59,9 +57,9 @@ impl fmt::Debug for TlsSettings {
     }
 }
 
-/// A channel to a member, not yet connected.
+/// Creates a channel to a member, which connects on first use.
 pub(super) fn open(place: Place, tls: Option<TlsSettings>) -> Channel {
-    // Only the connector below knows the real place; etcd does not look at this name.
+    // The URI is a placeholder that etcd ignores. The connector below uses the real address.
     let endpoint = Endpoint::from(Uri::from_static("http://etcd"))
         .http2_keep_alive_interval(SIGN_OF_LIFE_EVERY)
         .keep_alive_timeout(SIGN_OF_LIFE_WITHIN)
@@ -94,7 +92,7 @@ async fn connect(place: &Place, tls: Option<TlsSettings>) -> io::Result<Box<dyn 
     Ok(Box::new(connector.connect(name, stream).await?))
 }
 
-/// Any connection.
+/// A Unix, TCP or TLS stream.
 trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}

@@ -6,77 +6,76 @@
 use std::fmt;
 use std::io;
 
-/// A call that did not succeed.
+/// A failed etcd call.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{call} at {place}: {kind}{}", detail.as_ref().map_or(String::new(), |detail| format!(" ({detail})")))]
 pub struct CallError {
-    /// What was asked.
+    /// The name of the call, such as "add learner".
     pub call: &'static str,
-    /// Whom.
+    /// The address of the member that was called.
     pub place: String,
-    /// What went wrong.
     pub kind: Kind,
-    /// Whether the change was made.
+    /// Whether the call may have taken effect anyway.
     pub effect: Effect,
-    /// The other side's words where the kind does not say it all; at most 200 characters.
+    /// The underlying error message, if `kind` is not specific enough. At most 200 characters.
     pub detail: Option<String>,
 }
 
-/// Whether a change that was asked for was made, when the call says it failed.
+/// Whether a failed call may have changed the cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// It was not, and will not be.
+    /// The change was not applied and never will be.
     None,
-    /// It may have been, or may still be: look before asking again.
+    /// The change may have been applied, or may still be. Check the cluster's state before retrying.
     Unknown,
 }
 
-/// What went wrong with a call.
+/// The classification of a failed etcd call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Nobody could be reached; the request was never sent.
+    /// The connection failed, so the request was never sent.
     NotConnected,
-    /// No answer within the call's deadline.
+    /// No response arrived within the client's timeout.
     Timeout,
     /// The connection broke, or the server is stopping.
     Unavailable,
     /// The cluster has no leader.
     NoLeader,
-    /// Only the leader answers this.
+    /// Only the leader accepts this request.
     NotLeader,
-    /// The leader changed meanwhile.
+    /// The leader changed during the call.
     LeaderChanged,
-    /// etcd itself timed out, for want of a quorum.
+    /// The request timed out inside etcd for lack of a quorum.
     NoQuorum,
-    /// A membership change is refused while members are not connected, or have not been for 5 s.
+    /// etcd rejected a membership change because some members have not been connected for the last 5 s.
     Unhealthy,
-    /// A membership change is refused because the started members could then not commit.
+    /// etcd rejected a membership change because the started members would no longer form a quorum.
     NotEnoughStarted,
     /// The learner has not caught up.
     LearnerNotReady,
-    /// It is no learner: its promotion may have been done before.
+    /// The member is not a learner. An earlier promotion may have succeeded.
     NotLearner,
-    /// There is a learner already.
+    /// The cluster already has a learner.
     TooManyLearners,
-    /// No such member: its removal may have been done before.
+    /// The member does not exist. An earlier removal may have succeeded.
     MemberNotFound,
-    /// A member has this peer URL already: its addition may have been done before.
+    /// A member already has this peer URL. An earlier addition may have succeeded.
     PeerUrlExists,
-    /// The member cannot take over the leadership.
+    /// The target of a leadership transfer cannot become leader.
     BadTransferee,
-    /// A learner does not answer this.
+    /// Learners do not serve this request.
     NotForLearners,
     /// The revision has been compacted.
     Compacted,
-    /// The revision has not come yet.
+    /// The revision is higher than the current one.
     FutureRevision,
-    /// The database is full.
+    /// The database has reached its quota (`NOSPACE`).
     NoSpace,
-    /// The cluster found itself corrupt and takes no writes.
+    /// The cluster has a `CORRUPT` alarm and rejects writes.
     Corrupt,
-    /// Credentials are missing, wrong or too weak.
+    /// Credentials are missing or wrong, or the user lacks the permission.
     AuthRequired,
-    /// The server refuses more requests for now.
+    /// etcd is overloaded ("too many requests").
     Busy,
     /// Anything else.
     Other,
@@ -112,7 +111,7 @@ impl fmt::Display for Kind {
     }
 }
 
-/// etcd's messages; the first that is part of what it said decides.
+/// Substrings of etcd's error messages. The first match wins.
 const MESSAGES: &[(&str, Kind)] = &[
     ("no leader", Kind::NoLeader),
     ("not leader", Kind::NotLeader),
@@ -125,7 +124,7 @@ const MESSAGES: &[(&str, Kind)] = &[
     ("too many learner members", Kind::TooManyLearners),
     ("member not found", Kind::MemberNotFound),
     ("Peer URLs already exists", Kind::PeerUrlExists),
-    // The same URL within the same second makes the same id, which is looked for first.
+    // Adding the same URL twice within a second generates the same member ID, and etcd checks the ID first.
     ("member ID already exist", Kind::PeerUrlExists),
     ("bad leader transferee", Kind::BadTransferee),
     ("rpc not supported for learner", Kind::NotForLearners),
@@ -146,10 +145,10 @@ const MESSAGES: &[(&str, Kind)] = &[
 ];
 
 impl Kind {
-    /// What a change may have come to when it ended like this.
+    /// Returns whether a write that failed with this error may have been applied.
     fn effect(self) -> Effect {
         match self {
-            // A put that passed the quota is applied and refused at once.
+            // `NoSpace` is ambiguous because etcd applies the put that exceeds the quota and still returns an error.
             Self::Timeout
             | Self::Unavailable
             | Self::NoLeader
@@ -162,7 +161,7 @@ impl Kind {
     }
 }
 
-/// A connection that could not be made, in the chain of causes of a call that was never sent.
+/// Marks a connection failure in an error's source chain, which shows that the request was never sent.
 #[derive(Debug)]
 pub(super) struct NotConnected(pub(super) io::Error);
 
@@ -174,12 +173,11 @@ impl fmt::Display for NotConnected {
 
 impl std::error::Error for NotConnected {}
 
-/// A call, for the errors it may end in.
+/// The context of a call, used to build its errors.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Call<'a> {
     pub(super) name: &'static str,
     pub(super) place: &'a str,
-    /// Whether it changes anything.
     pub(super) changes: bool,
 }
 
@@ -209,7 +207,7 @@ impl Call<'_> {
         self.error(kind, detail)
     }
 
-    /// An answer that is not what was asked for.
+    /// Builds the error for an unexpected response.
     pub(super) fn malformed(self, what: &str) -> CallError {
         self.error(Kind::Other, Some(what.to_owned()))
     }

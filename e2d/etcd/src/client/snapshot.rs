@@ -9,26 +9,25 @@ use super::error::Call;
 use etcd_client::SnapshotStreaming;
 use std::time::Duration;
 
-/// A database that is being streamed.
+/// A snapshot stream from a member.
 pub struct Snapshot {
     pub(super) stream: SnapshotStreaming,
     pub(super) place: String,
     pub(super) patience: Duration,
 }
 
-/// A part of it.
+/// One message of a snapshot stream.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chunk {
-    /// The bytes that follow those of the chunk before.
     pub bytes: Vec<u8>,
-    /// How many bytes are to come, without the digest.
+    /// The number of bytes still to come, excluding the checksum.
     pub remaining: u64,
 }
 
 impl Snapshot {
-    /// The next part; `None` at the end. After an error the stream is of no use.
+    /// Returns the next chunk, or `None` at the end. The stream is unusable after an error.
     ///
-    /// Fails when no part comes for as long as the client's deadline.
+    /// Fails if no chunk arrives within the client's timeout.
     pub async fn next(&mut self) -> Result<Option<Chunk>, CallError> {
         let call = Call { name: "snapshot", place: &self.place, changes: false };
         let answer = tokio::time::timeout(self.patience, self.stream.message()).await;

@@ -66,7 +66,7 @@ fn find(table: &str, mount: Option<u64>, folder: &Utf8Path) -> Option<Disk> {
     found.map(|mount| Disk { source: mount.source, numbers: mount.device })
 }
 
-/// Where names of devices are looked up.
+/// The directories used to resolve device names.
 struct Names {
     /// sysfs: one directory per device, with its numbers in a file.
     kernel: Utf8PathBuf,

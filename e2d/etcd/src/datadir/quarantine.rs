@@ -14,54 +14,49 @@ use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::time::{Duration, SystemTime};
 
-/// What may be kept.
+/// Retention limits for quarantined data. The newest entry is always kept.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Keep {
-    /// At most so many; the newest always.
+    /// The maximum number of entries, including the newest.
     pub count: usize,
-    /// Nothing older than this, but for the newest.
+    /// The maximum age of an entry.
     pub age: Duration,
 }
 
-/// One set of data that was put aside.
+/// One quarantined copy of etcd's data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Aside {
-    /// The how-manieth.
+    /// The sequence number, starting at 1.
     pub number: u64,
-    /// Why, as it was given.
+    /// The reason, as sanitized for the directory name.
     pub reason: String,
-    /// Where.
     pub path: Utf8PathBuf,
-    /// The log's place, if that is another.
+    /// The location of the quarantined WAL, if etcd used a separate WAL directory.
     pub wal_path: Option<Utf8PathBuf>,
 }
 
-/// Why data was not set aside, or not deleted from there.
+/// A failure to quarantine data or to delete quarantined data.
 #[derive(Debug, thiserror::Error)]
 pub enum QuarantineError {
-    /// Somebody uses the data. Nothing was changed.
+    /// A process is using the data. Nothing was changed.
     #[error("cannot quarantine {data_dir}: in use by {user}")]
     InUse {
-        /// The data directory.
         data_dir: Utf8PathBuf,
-        /// Who uses it.
         user: User,
     },
-    /// The system refused. What was moved or deleted before stays so; the rest stands where it stood.
+    /// A file operation failed. Earlier moves and deletions are not rolled back, and the rest is untouched.
     #[error("cannot {what} {path}")]
     Io {
-        /// What could not be moved or deleted.
         path: Utf8PathBuf,
-        /// What was to be done with it.
+        /// The operation that failed.
         what: &'static str,
-        /// What the system said.
         source: io::Error,
     },
 }
 
-/// Moves etcd's data out of the way; `None` when there is none.
+/// Moves etcd's data into quarantine. Returns `None` if there is no data.
 ///
-/// `reason` becomes part of a name: small letters, digits and dashes of it are kept.
+/// `reason` becomes part of the directory name. Only its lowercase letters, digits and dashes are kept.
 pub fn put_aside(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
@@ -98,7 +93,7 @@ pub fn put_aside(
     Ok(Some(Aside { number, reason: plain(reason), path, wal_path }))
 }
 
-/// What was put aside, oldest first.
+/// Lists the quarantine entries, oldest first.
 pub fn list(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<Vec<Aside>> {
     let place = place(data_dir);
     let mut found = Vec::new();
@@ -118,7 +113,7 @@ pub fn list(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<Vec<A
     Ok(found)
 }
 
-/// Deletes the oldest, until what is left is within bounds; returns what was deleted.
+/// Deletes the oldest entries until the rest are within the limits, and returns the deleted ones.
 pub fn prune(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
@@ -132,16 +127,16 @@ pub fn prune(
     let mut kept = list(data_dir, wal_dir).map_err(failed(data_dir))?;
     let Some(newest) = kept.pop() else { return Ok(Vec::new()) };
     let mut deleted = Vec::new();
-    // The newest counts, and is not asked for its age.
+    // The newest entry counts toward the limit, but never expires.
     while !kept.is_empty() {
         let too_many = kept.len() + 1 > keep.count;
         let oldest = kept.remove(0);
         let made = std::fs::metadata(&oldest.path).and_then(|found| found.modified()).map_err(failed(&oldest.path))?;
-        // A clock that went back makes nothing old.
+        // If the clock went backward, the entry's age is zero.
         if !too_many && now.duration_since(made).unwrap_or_default() <= keep.age {
             break;
         }
-        // The log first: while the other folder is there, both are found again after an interruption.
+        // Delete the WAL first. Entries are listed by their main directory, so an interrupted deletion is retried.
         for path in oldest.wal_path.iter().chain([&oldest.path]) {
             fs_err::remove_dir_all(path).map_err(failed(path))?;
         }
@@ -155,7 +150,7 @@ fn place(data_dir: &Utf8Path) -> Utf8PathBuf {
     home(data_dir).join("quarantine")
 }
 
-/// Beside the log's folder, on its file system.
+/// Returns the quarantine directory for a separate WAL: a sibling of `wal_dir`, on the same file system.
 fn wal_place(wal_dir: &Utf8Path) -> Utf8PathBuf {
     Utf8PathBuf::from(format!("{}.e2d-quarantine", wal_dir.as_str().trim_end_matches('/')))
 }
@@ -243,7 +238,7 @@ mod tests {
         fixture.fill("db");
         std::fs::create_dir_all(&fixture.wal).unwrap();
         std::fs::write(fixture.wal.join("0.wal"), b"log").unwrap();
-        // As if only the log's rename had been done before a crash.
+        // Simulate a crash after only the WAL was renamed.
         let moved = wal_place(&fixture.wal).join("000001-corrupt");
         durable::private_dir(&place(&fixture.data).join("000001-corrupt")).unwrap();
         durable::private_dir(&wal_place(&fixture.wal)).unwrap();

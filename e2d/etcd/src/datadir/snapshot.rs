@@ -9,14 +9,14 @@ use e2d_core::id::MemberId;
 use prost::Message;
 use std::io::{self, Read};
 
-/// What is kept of a snapshot's end, where its metadata stands: more than that ever has.
+/// How much of a snapshot's tail is buffered. The metadata is at the end and is always smaller than this.
 const END_BYTES: usize = 4096;
 
 /// A raft snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Snapshot {
     pub(super) position: Position,
-    /// Who voted there.
+    /// The voters as of the snapshot.
     pub(super) voters: Vec<MemberId>,
 }
 
@@ -32,7 +32,7 @@ struct Members {
     voters: Vec<u64>,
 }
 
-/// The newest snapshot whose sum is right.
+/// Returns the newest snapshot that has a valid CRC.
 pub(super) fn newest(dir: &Utf8Path) -> io::Result<Option<Snapshot>> {
     let names = match super::names(dir) {
         Ok(names) => names,
@@ -55,8 +55,10 @@ fn position(name: &str) -> Option<Position> {
     Some(Position { term: number(term)?, index: number(index)? })
 }
 
-/// Who voted at a snapshot, if it is whole: a protobuf message of a sum and the bytes it is of, in this order. These are another
-/// message, of data and metadata.
+/// Returns a snapshot's voters, or `None` if the file is corrupt.
+///
+/// The file is a protobuf message with a CRC followed by a payload. The payload is another message, with data followed
+/// by metadata.
 fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
     let mut file = io::BufReader::new(std::fs::File::open(path)?);
     let crc = match (byte(&mut file)?, varint(&mut file)?) {
@@ -88,7 +90,8 @@ fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
     Ok(is_whole.then(|| metadata(&start, &end, length).unwrap_or_default()))
 }
 
-/// Who voted, by the metadata behind the data; nobody, if that is not there.
+/// Parses the voters from the metadata, given the payload's first bytes, last bytes and total length. Returns `None` if
+/// the metadata is missing.
 fn metadata(mut start: &[u8], end: &[u8], length: u64) -> Option<Vec<MemberId>> {
     let before = start.len();
     let behind = match byte(&mut start).ok()?? {

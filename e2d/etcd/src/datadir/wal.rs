@@ -17,7 +17,7 @@ use prost::Message;
 use segment::{Segment, Step};
 use std::io::{self, Seek as _, Write as _};
 
-/// What a whole log says.
+/// The state recovered from reading an entire WAL.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Wal {
     pub(super) cluster: ClusterId,
@@ -31,7 +31,7 @@ pub(super) struct Wal {
     end: End,
 }
 
-/// Where the last whole record ends.
+/// The end of the last complete record.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct End {
     file: String,
@@ -39,7 +39,7 @@ struct End {
     crc: u32,
 }
 
-/// An entry that changes who votes.
+/// A membership change that affects whether a member is a voter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Change {
     pub(super) index: u64,
@@ -47,18 +47,18 @@ pub(super) struct Change {
     pub(super) votes: bool,
 }
 
-/// A last record that is not whole: what a crash leaves, and etcd cuts off at its next start.
+/// An incomplete final WAL record. A crash leaves one, and etcd truncates it on its next start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Torn {
-    /// The newest segment's name.
+    /// The file name of the newest WAL segment.
     pub file: String,
-    /// Where the last whole record ends, in bytes.
+    /// The byte offset at which the last complete record ends.
     pub offset: u64,
-    /// How many bytes behind it are not zero, counted up to the last such byte.
+    /// The number of bytes from `offset` through the last nonzero byte.
     pub lost_bytes: u64,
 }
 
-/// Why a log cannot be read. Nothing was changed.
+/// A failure to read the WAL. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WalError {
     #[error("cannot read {path}")]
@@ -89,7 +89,7 @@ struct Entry {
     data: Vec<u8>,
 }
 
-/// What an entry of the second kind holds: one change of the members.
+/// The payload of an `EntryConfChange` entry: one membership change.
 #[derive(Message)]
 struct ConfChange {
     #[prost(int32, tag = "2")]
@@ -98,9 +98,9 @@ struct ConfChange {
     node: u64,
 }
 
-/// An entry that a client, or etcd itself, proposed.
+/// Raft's `EntryNormal`: a proposal by a client or by etcd itself.
 const NORMAL: i32 = 0;
-/// An entry that changes the members.
+/// Raft's `EntryConfChange`: a membership change.
 const CONF_CHANGE: i32 = 1;
 
 #[derive(Clone, Message)]
@@ -121,7 +121,7 @@ struct SnapshotRecord {
     term: u64,
 }
 
-/// A proposal of 3.5 and later, as far as it sets the cluster's version.
+/// The part of an `InternalRaftRequest` that sets the cluster version, in etcd 3.5 and later.
 #[derive(Message)]
 struct Proposal {
     #[prost(message, optional, tag = "1300")]
@@ -134,7 +134,7 @@ struct ClusterVersion {
     version: String,
 }
 
-/// A proposal of the second store, by which 3.4 and 3.5 set the cluster's version.
+/// A v2 store request, which etcd 3.4 and 3.5 use to set the cluster version.
 #[derive(Message)]
 struct OldProposal {
     #[prost(string, tag = "2")]
@@ -145,7 +145,7 @@ struct OldProposal {
     value: String,
 }
 
-/// Reads the log in a folder.
+/// Reads and verifies the WAL in a directory.
 pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
     let names = segments(dir)?;
     let mut reader = Reader::default();
@@ -181,7 +181,7 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
         let what = "metadata record is missing".to_owned();
         return Err(WalError::Damaged { file, offset: 0, what, ids: None });
     };
-    // A snapshot record that was not committed was never used.
+    // etcd ignores a snapshot record beyond the commit index.
     let snapshot = reader.snapshots.filter(|snapshot| snapshot.index <= reader.state.commit).unwrap_or_default();
     let last = if snapshot.index >= reader.last.index { snapshot } else { reader.last };
     let State { term, vote, commit } = reader.state;
@@ -190,9 +190,9 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
     Ok(Wal { cluster, member, last, snapshot, hard_state, cluster_version, changes, torn, end })
 }
 
-/// Ends a log with the word that all its entries are committed; a torn record at its end is cut off, as etcd does.
+/// Appends a hard state that marks every entry as committed, after truncating any torn final record as etcd does.
 ///
-/// For a copy, whose member will be the only one: it decides alone what was agreed on.
+/// Use this only on a copy that will run as a single-member cluster, which needs no agreement from other members.
 pub(super) fn commit_all(dir: &Utf8Path) -> Result<(), WalError> {
     let wal = read(dir)?;
     let HardState { term, vote, .. } = wal.hard_state;
@@ -207,17 +207,17 @@ pub(super) fn commit_all(dir: &Utf8Path) -> Result<(), WalError> {
     append().map_err(|source| WalError::Io { path: path.clone(), source })
 }
 
-/// Whether a folder holds a log.
+/// Returns whether a directory contains a WAL.
 pub(super) fn exists(dir: &Utf8Path) -> io::Result<bool> {
     match segments(dir) {
         Err(WalError::Missing) => Ok(false),
         Err(WalError::Io { source, .. }) => Err(source),
-        // They may not be in order.
+        // A WAL with a gap between its segments still exists.
         Ok(_) | Err(WalError::Damaged { .. }) => Ok(true),
     }
 }
 
-/// The segments' names in order: `<sequence>-<index of its first entry>.wal`, both in 16 hexadecimal digits.
+/// Lists the segment files in order. A name is `<sequence>-<first index>.wal`, with 16 hex digits for each number.
 fn segments(dir: &Utf8Path) -> Result<Vec<String>, WalError> {
     let failed = |source| WalError::Io { path: dir.to_owned(), source };
     let names = match super::names(dir) {
@@ -243,7 +243,7 @@ fn sequence(name: &str) -> Option<u64> {
     if is_hex(sequence) && is_hex(index) { u64::from_str_radix(sequence, 16).ok() } else { None }
 }
 
-/// What the records so far add up to.
+/// The state accumulated from the records read so far.
 #[derive(Default)]
 struct Reader {
     ids: Option<(ClusterId, MemberId)>,
@@ -271,7 +271,7 @@ impl Reader {
                 if newest != 0 && entry.index > newest.saturating_add(1) {
                     return Err("raft entries are missing");
                 }
-                // An index that was written before was not committed then; what stands last holds.
+                // A repeated index overwrites uncommitted entries, so the last record wins.
                 self.last = Position { term: entry.term, index: entry.index };
                 while self.changes.pop_if(|change| change.index >= entry.index).is_some() {}
                 match entry.kind {
@@ -290,19 +290,19 @@ impl Reader {
     }
 }
 
-/// What an entry changes about who votes. One that etcd refused when it carried it out is not known from one that it did.
+/// Returns an entry's effect on the voters. The WAL does not show whether etcd rejected the change when applying it.
 fn change_by(entry: &Entry) -> Result<Option<Change>, &'static str> {
     let change = ConfChange::decode(entry.data.as_slice()).map_err(|_| "invalid membership change")?;
     let votes = match change.kind {
         0 => true,
         1 | 3 => false,
-        // An address that changes.
+        // `ConfChangeUpdateNode` changes only a peer URL.
         _ => return Ok(None),
     };
     Ok(Some(Change { index: entry.index, member: MemberId(change.node), votes }))
 }
 
-/// The cluster version that an entry sets, if that is what it does.
+/// Returns the cluster version that an entry sets, if any.
 fn version_set_by(data: &[u8]) -> Option<(u16, u16)> {
     if let Ok(Proposal { cluster_version: Some(ClusterVersion { version }) }) = Proposal::decode(data) {
         return parse_version(&version);

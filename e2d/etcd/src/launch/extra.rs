@@ -5,13 +5,13 @@ use crate::version::{EtcdVersion, Minor};
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-/// With which 3.4 and 3.5 compare their data with others' before they serve.
+/// The flag that makes etcd 3.4 and 3.5 compare their data with their peers' before serving.
 pub(super) const COMPARES: &str = "experimental-initial-corrupt-check";
 
-/// The feature gates that e2d sets from 3.6 on. The first does what [`COMPARES`] did.
+/// The feature gates that e2d sets from etcd 3.6 on. The first replaces [`COMPARES`].
 const OUR_GATES: [&str; 2] = ["InitialCorruptCheck", "CompactHashCheck"];
 
-/// Flags that e2d sets itself, or that would make a promise void.
+/// Flags that e2d sets itself, or that would break one of its guarantees.
 const OWNED: &[&str] = &[
     "advertise-client-urls",
     "auto-compaction-mode",
@@ -70,20 +70,20 @@ const OWNED: &[&str] = &[
     "wal-dir",
 ];
 
-/// Extra arguments, checked against the flags that e2d owns.
+/// Extra etcd arguments, validated not to override the flags that e2d manages.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Extra {
     flags: BTreeMap<String, String>,
     gates: Vec<String>,
 }
 
-/// Why an extra argument is not taken. Nothing was changed.
+/// An invalid extra argument. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ExtraError {
-    /// Not of the form that is expected.
+    /// The argument is not of the form `FLAG=VALUE`.
     #[error("invalid etcd argument {text:?}: expected FLAG=VALUE, where FLAG has lowercase letters, digits and dashes")]
     Malformed {
-        /// What was given, cut to 120 characters.
+        /// The argument, truncated to 120 characters.
         text: String,
     },
     /// The flag is set by e2d.
@@ -92,7 +92,7 @@ pub enum ExtraError {
         /// The flag, without dashes.
         flag: String,
     },
-    /// The flag was given before.
+    /// The flag is repeated.
     #[error("--{flag} is specified more than once")]
     Twice {
         /// The flag, without dashes.
@@ -101,7 +101,7 @@ pub enum ExtraError {
 }
 
 impl Extra {
-    /// Takes arguments of the form `FLAG=VALUE`; leading dashes are allowed.
+    /// Parses arguments of the form `FLAG=VALUE`. Leading dashes are allowed.
     pub fn parse<T: AsRef<str>>(arguments: impl IntoIterator<Item = T>) -> Result<Self, ExtraError> {
         let mut extra = Self::default();
         for argument in arguments {
@@ -134,7 +134,7 @@ impl Extra {
     fn add_gates(&mut self, value: &str) -> Result<(), ExtraError> {
         let name = |gate: &str| gate.split('=').next().unwrap_or_default().trim().to_owned();
         for gate in value.split(',').filter(|gate| !gate.trim().is_empty()) {
-            // `AllAlpha` and `AllBeta` would reach ours.
+            // `AllAlpha` and `AllBeta` would also change the gates that e2d manages.
             if name(gate).starts_with("All") || OUR_GATES.contains(&name(gate).as_str()) {
                 return Err(ExtraError::Owned { flag: format!("feature-gates={}", name(gate)) });
             }
@@ -153,13 +153,13 @@ impl Extra {
         self.flags.contains_key(flag)
     }
 
-    /// Our gates, those of 3.6 and later, and the operator's, as one value.
+    /// Returns the value of `--feature-gates` for etcd 3.6 and later: e2d's gates, then the operator's.
     pub(super) fn gates(&self, compares: bool) -> impl Display + use<> {
         let ours = OUR_GATES.into_iter().zip([compares, true]).map(|(gate, on)| format!("{gate}={on}"));
         ours.chain(self.gates.iter().cloned()).collect::<Vec<_>>().join(",")
     }
 
-    /// The operator's flags alone, for asking an etcd of this version whether it takes them.
+    /// Returns only the operator's flags, to check whether an etcd of this version accepts them.
     pub fn args(&self, version: EtcdVersion) -> Result<Vec<String>, LaunchError> {
         let mut args = Vec::new();
         self.append(version, &mut args)?;
@@ -186,7 +186,7 @@ impl Extra {
     }
 }
 
-/// Whether flags that etcd was started with have it compare its data with others' before it serves.
+/// Returns whether an etcd's flags enable the initial corruption check.
 #[must_use]
 pub(crate) fn compares(flag: impl Fn(&str) -> Option<String>) -> bool {
     let gate = format!("{}=true", OUR_GATES[0]);

@@ -4,45 +4,44 @@ use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
-/// One URL, kept as it was written, because etcd hashes its text into member ids.
+/// A URL, stored verbatim because etcd derives member IDs from its text.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Url(String);
 
-/// What is wrong with a URL. Nothing was changed.
+/// An invalid etcd URL.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid etcd URL {text:?}: expected http://HOST:PORT or https://HOST:PORT with nothing after the port")]
 pub struct UrlError {
-    /// What was given, cut to 120 characters.
+    /// The input, truncated to 120 characters.
     pub text: String,
 }
 
 impl Url {
-    /// The text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// Whether it is `https`.
+    /// Returns whether the scheme is `https`.
     #[must_use]
     pub fn is_tls(&self) -> bool {
         self.0.starts_with("https:")
     }
 
-    /// `HOST:PORT`, with the brackets of an IPv6 address.
+    /// Returns `HOST:PORT`, keeping the brackets of an IPv6 address.
     #[must_use]
     pub fn authority(&self) -> &str {
         self.0.split_once("://").map_or("", |(_, authority)| authority)
     }
 
-    /// The host, without brackets.
+    /// Returns the host, without brackets.
     #[must_use]
     pub fn host(&self) -> &str {
         let host = self.authority().rsplit_once(':').map_or("", |(host, _)| host);
         host.strip_prefix('[').and_then(|host| host.strip_suffix(']')).unwrap_or(host)
     }
 
-    /// Whether etcd can bind to it.
+    /// Returns whether the host is an IP address, which etcd requires for listen URLs.
     pub(super) fn is_address(&self) -> bool {
         self.host().parse::<IpAddr>().is_ok()
     }

@@ -5,25 +5,25 @@ use crate::launch::{Extra, LaunchError};
 use camino::Utf8PathBuf;
 use std::process::Stdio;
 
-/// Why an etcd would not start with these arguments. None was started.
+/// An extra argument that etcd would reject. No etcd was started.
 #[derive(Debug, thiserror::Error)]
 pub enum ArgumentError {
-    /// This version has no such flag, as e2d knows.
+    /// e2d knows that this version does not support the flag.
     #[error(transparent)]
     Unknown(#[from] LaunchError),
-    /// The program says so itself.
+    /// The etcd binary rejected the argument.
     #[error("{path} rejected an argument: {said}")]
     Refused {
-        /// The program.
         path: Utf8PathBuf,
-        /// Its words, cut to 200 characters.
+        /// etcd's error message, truncated to 200 characters.
         said: String,
     },
 }
 
 impl Program {
-    /// Asks the program whether it takes these arguments, without starting a server: etcd reads all of them before it says
-    /// its version (`parse` in etcd's `etcdmain/config.go`). One that cannot be asked now is asked by its start.
+    /// Checks that the binary accepts these arguments, without starting a server: etcd parses all flags before it
+    /// handles `--version` (`parse` in etcd's `etcdmain/config.go`). If the check cannot run, it passes, and any error
+    /// surfaces when etcd starts.
     pub async fn takes(&self, extra: &Extra) -> Result<(), ArgumentError> {
         let args = extra.args(self.version)?;
         if args.is_empty() {

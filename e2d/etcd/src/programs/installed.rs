@@ -7,18 +7,18 @@ use std::os::unix::fs::MetadataExt;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-/// Where the programs are looked for, and what the server there said last.
+/// The search paths for the etcd binaries, and the result of the last version check.
 #[derive(Debug)]
 pub struct Installed {
-    /// Where the server is looked for.
+    /// The directories that are searched for `etcd`.
     folders: Vec<Utf8PathBuf>,
-    /// Where its tools are, if not beside it.
+    /// The `PATH` directories, which are searched for restore tools that are not next to `etcd`.
     on_path: Vec<Utf8PathBuf>,
     answer_within: Duration,
     last: Mutex<(Program, Option<Stamp>)>,
 }
 
-/// What a file cannot keep when it is replaced, or written to.
+/// File metadata that changes whenever a file is replaced or modified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Stamp {
     file: (u64, u64),
@@ -40,8 +40,8 @@ impl Stamp {
 }
 
 impl Installed {
-    /// Finds the server: in `bin_dir` if one is given, else in the folders of `path`, the value of `PATH`. Relative
-    /// folders in that are not searched.
+    /// Finds `etcd` in `bin_dir` if given, or else on `path`, the value of `PATH`. Relative directories in `path` are
+    /// ignored.
     pub async fn find(bin_dir: Option<&Utf8Path>, path: &OsStr) -> Result<Self, FindError> {
         Self::find_within(ANSWER_WITHIN, bin_dir, path).await
     }
@@ -59,13 +59,13 @@ impl Installed {
         Ok(Self { folders, on_path, answer_within, last: Mutex::new(last) })
     }
 
-    /// The server as it last answered.
+    /// Returns the etcd binary as it was last checked.
     #[must_use]
     pub fn known(&self) -> Program {
         self.last().0
     }
 
-    /// The server as it is now: it is asked again if its file is another, or has changed.
+    /// Returns the etcd binary, checking its version again if the file has moved or changed.
     pub async fn etcd(&self) -> Result<Program, FindError> {
         let (known, stamp) = self.last();
         let path = place(ETCD, &self.folders)?;
@@ -80,7 +80,7 @@ impl Installed {
         Ok(program)
     }
 
-    /// What restores a backup for this server, or why that cannot be done now.
+    /// Finds the restore tools for the current etcd binary.
     pub async fn restore(&self) -> Result<RestorePrograms, FindError> {
         let etcd = self.etcd().await?;
         let beside = etcd.path.parent().map(Utf8Path::to_owned);
@@ -93,10 +93,10 @@ impl Installed {
     }
 }
 
-/// Asks the server, and says which file that was.
+/// Locates `etcd`, and returns its version with the stamp of the file that was checked.
 async fn ask(folders: &[Utf8PathBuf], within: Duration) -> Result<(Program, Option<Stamp>), FindError> {
     let path = place(ETCD, folders)?;
-    // Before it is asked: a file that is replaced meanwhile is asked again.
+    // Take the stamp first, so that a file replaced during the check is checked again next time.
     let stamp = Stamp::of(&path);
     let version = version_of(ETCD, &path, within).await?;
     Ok((Program { path, version }, stamp))

@@ -38,7 +38,7 @@ async fn three_form_a_gated_cluster_with_known_ids(parts: Parts) {
     for client in &clients {
         assert_eq!(get(client, "k2").await.as_deref(), Some("v2"), "through every socket");
     }
-    // They agree on what they hold.
+    // All members have the same keyspace hash.
     let mut hashes = Vec::new();
     let revision = clients[0].revision(Reading::Linearizable).await.unwrap();
     for client in &clients {
@@ -69,8 +69,8 @@ async fn leadership_moves_when_asked(parts: Parts) {
     let error = clients[leader].move_leader(MemberId(7)).await.unwrap_err();
     assert_eq!(error.kind, Kind::BadTransferee, "{error}");
 
-    // Writes go on through a member that neither loses nor gains the lead. A request that was passed on to a leader
-    // who left is lost, and etcd itself would say so only after seven seconds: hence the short deadline.
+    // Keep writing through the member that is not involved in the transfer. A proposal forwarded to the old leader is
+    // lost, and etcd reports that only after 7 s, hence the short timeout.
     let mut kv = clients[other].raw().kv_client();
     let (written, mut writes_seen) = tokio::sync::watch::channel(0);
     let (stop, mut stopped) = tokio::sync::oneshot::channel::<()>();
@@ -132,7 +132,7 @@ async fn a_lone_survivor_says_what_it_knows(parts: Parts) {
     }
 }
 
-/// Removes a member as soon as etcd lets it: for its first five seconds a connection does not count.
+/// Removes a member, retrying while etcd reports an unhealthy cluster. etcd ignores peer connections younger than 5 s.
 async fn remove(client: &Client, member: MemberId) -> Vec<Member> {
     let mut left = Vec::new();
     until("the removal", async || match client.remove(member).await {
@@ -157,7 +157,7 @@ async fn a_removed_member_says_so(parts: Parts) {
     let exit = cluster[victim].ended().await;
     assert_eq!(exit.cause, Cause::RemovedFromCluster, "{exit:?}");
     assert!(matches!(exit.code, Some(0 | 1)), "{exit:?}");
-    // Again with its old data.
+    // A restart on the old data has the same result.
     cluster[victim].launch.start = Start::Resume;
     let exit = cluster[victim].dies().await;
     assert_eq!(exit.cause, Cause::RemovedFromCluster, "{exit:?}");
@@ -210,7 +210,7 @@ async fn a_learner_joins_and_is_promoted(parts: Parts) {
     let members = client.members(Reading::Linearizable).await.unwrap();
     assert!(members.len() == 2 && members.iter().all(|member| !member.learner), "{members:?}");
 
-    // And out again: what is left is one member with a quorum of one.
+    // Remove the new member, which leaves a single-member cluster with quorum.
     assert_eq!(remove(&client, learner).await.len(), 1);
     assert_eq!(second.ended().await.cause, Cause::RemovedFromCluster);
     assert_eq!(get(&client, "k9").await.as_deref(), Some("v9"));
@@ -237,7 +237,7 @@ async fn a_leader_hears_who_lives(parts: Parts) {
     .await;
     cluster[frozen].freeze().await;
     let stopped = now();
-    // Ten heartbeats of the other, and what the frozen one had sent before is long read.
+    // Wait for ten heartbeats of the live follower. By then, everything that the frozen one sent has been read.
     until("silence of the frozen one alone", async || {
         let seen = leading.look(Some(cluster[leader].child()), now(), ask).await;
         assert!(seen.listening_since.is_some(), "the others are a quorum, and it leads on");
@@ -249,7 +249,7 @@ async fn a_leader_hears_who_lives(parts: Parts) {
         }
     })
     .await;
-    // A follower hears its leader, and can say nothing of the other follower.
+    // A follower receives traffic only from the leader, so it cannot detect the other follower's failure.
     let seen = following.look(Some(cluster[other].child()), now(), ask).await;
     assert_eq!(seen.listening_since, None);
     let metrics = seen.metrics.unwrap().unwrap();

@@ -40,13 +40,13 @@ async fn what_is_misconfigured_is_named(parts: Parts) {
     let exit = node.dies().await;
     assert_eq!((exit.cause, exit.code), (Cause::Certificate, Some(1)), "{exit:?}");
 
-    // Whatever came before, it can serve.
+    // With a valid configuration, etcd starts despite the earlier failures.
     node.launch.client.listen = node.launch.client.advertise.clone();
     node.launch.client_tls = None;
     node.serve().await;
 }
 
-/// A member with twenty keys, stopped in order.
+/// Returns a gracefully stopped member with twenty keys.
 async fn stopped(parts: &Parts) -> Node {
     let mut node = Node::new(parts, "n0");
     let client = node.serve().await;
@@ -56,7 +56,7 @@ async fn stopped(parts: &Parts) -> Node {
     node
 }
 
-/// Where the frames of the newest segment begin.
+/// Opens the newest WAL segment and returns the offset of each frame.
 fn frames(node: &Node) -> (File, Vec<u64>) {
     let file = File::options().read(true).write(true).open(node.newest_segment()).unwrap();
     let mut found = Vec::new();
@@ -73,7 +73,7 @@ fn frames(node: &Node) -> (File, Vec<u64>) {
     }
 }
 
-/// etcd finds corrupt data, and so did we, before, with a word on where.
+/// Asserts that inspection reports corruption matching `what`, then starts etcd and returns its exit.
 async fn both_find(node: &mut Node, what: &str) -> Exit {
     let ids = match node.inspect() {
         Contents::Damaged(damage) => {
@@ -90,7 +90,7 @@ async fn a_flipped_byte_in_the_log(parts: Parts) {
     let mut node = stopped(&parts).await;
     let (file, frames) = frames(&node);
     let mut byte = [0];
-    // The end of a record's data: its sum stands before, at most seven bytes of padding behind.
+    // Target the end of a record's data, after its CRC and before up to seven bytes of padding.
     let at = frames[frames.len() / 2 + 1] - 9;
     file.read_exact_at(&mut byte, at).unwrap();
     file.write_all_at(&[!byte[0]], at).unwrap();
@@ -107,15 +107,14 @@ async fn a_torn_end_of_the_log(parts: Parts) {
     let torn = node.data();
     assert_eq!(torn.torn.clone().unwrap().offset, last);
     assert!(torn.last <= whole.last && torn.hard_state.commit <= whole.hard_state.commit);
-    // A crash leaves this, and etcd lives with it.
+    // A crash can leave a torn record, and etcd recovers from it.
     node.serve().await;
     node.stop().await;
     assert_eq!(node.data().torn, None);
 }
 
-/// The one kind of damage that etcd itself does not see from 3.5 on: it cuts the log there, and runs on as if what
-/// stood behind had never been acknowledged, or hangs because its database knows better. This is no behaviour that we
-/// want; it is here so that a change of it is noticed.
+/// etcd 3.5 and later miss this corruption. They truncate the WAL there, and either drop the acknowledged entries after
+/// it or hang because the database is ahead. The test pins this undesirable behavior so that a change is noticed.
 async fn a_damaged_length_in_the_log(parts: Parts) {
     let mut node = stopped(&parts).await;
     let (file, frames) = frames(&node);
@@ -153,7 +152,7 @@ async fn a_damaged_database(parts: Parts) {
     database.set_len(8192).unwrap();
     let exit = node.dies().await;
     assert_eq!(exit.cause, Cause::DataCorrupt, "{exit:?}");
-    // The whole log is there and no snapshot was taken yet, so that even without a database nothing is lost.
+    // The WAL is complete and there is no raft snapshot yet, so etcd can rebuild the database without loss.
     std::fs::remove_file(node.launch.data_dir.join("member/snap/db")).unwrap();
     assert_eq!(node.data().database_bytes, None);
     let client = node.serve().await;
@@ -165,7 +164,7 @@ async fn data_of_a_newer_etcd(parts: Parts) {
         Minor::V3_4 => Minor::V3_5,
         Minor::V3_5 => Minor::V3_6,
         Minor::V3_6 => Minor::V3_7,
-        // Nothing newer is known.
+        // There is no newer version to test with.
         Minor::V3_7 => return,
     };
     let mut node = stopped(&Parts::of(newer).await).await;

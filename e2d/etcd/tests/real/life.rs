@@ -70,7 +70,7 @@ async fn a_member_starts_serves_and_stops(parts: Parts) {
     assert_eq!(data.cluster_version, Some(cluster_version));
     assert!(matches!(child::find(&node.launch.data_dir).unwrap(), Found::Nothing), "its end was reported");
 
-    // It goes on with what it has, and never founds anything when there is nothing.
+    // `Start::Resume` restarts on existing data, and fails instead of bootstrapping when there is none.
     node.launch.start = Start::Resume;
     let client = node.serve().await;
     assert_eq!(get(&client, "k19").await.as_deref(), Some("v19"));
@@ -105,7 +105,7 @@ async fn the_gate_opens_by_a_restart(parts: Parts) {
 
 const DATA_DIR: &str = "E2D_TEST_SPAWN_ON";
 
-/// Another process that starts an etcd and dies, as an e2d that crashes.
+/// Runs in a subprocess: starts etcd and aborts, like a crashing e2d.
 fn predecessor(parts: &Parts, launch: &str) -> ! {
     let mut node = Node::new(parts, "n0");
     let (data_dir, peer, client) = {
@@ -123,14 +123,14 @@ fn predecessor(parts: &Parts, launch: &str) -> ! {
     std::process::abort();
 }
 
-/// Runs [`predecessor`] on the node's directory until it has died.
+/// Runs [`predecessor`] on the node's data directory, which leaves an orphaned etcd running.
 async fn left_by_a_predecessor(parts: &Parts, node: &Node) {
     let words =
         [node.launch.data_dir.as_str(), node.launch.peer.listen[0].as_str(), node.launch.client.listen[0].as_str()];
     let run = tokio::process::Command::new(std::env::current_exe().unwrap())
         .args(["--exact", &format!("life::{:?}::a_successor_finds_a_running_etcd", parts.minor).to_lowercase()])
         .env(DATA_DIR, words.join(" "))
-        // Each of these would end etcd or make it speak to somebody if it reached it.
+        // If etcd inherited these variables, it would exit or notify systemd.
         .envs([("ETCD_NAME", "other"), ("ETCD_FORCE_NEW_CLUSTER", "true"), ("NOTIFY_SOCKET", "/dev/null")])
         .output()
         .await
@@ -153,7 +153,7 @@ async fn a_successor_finds_a_running_etcd(parts: Parts) {
     let args = node.launch.args(node.program.version).unwrap();
     assert!(node.child().runs(&node.program, &args), "it was started as we would start it");
 
-    // The record was not completed: its predecessor died in the very moment of the start.
+    // Simulate a crash between spawning etcd and saving its PID in the state file.
     let record = node.home().join("child");
     let text = std::fs::read_to_string(&record).unwrap();
     let mut json: serde_json::Value = serde_json::from_str(&text).unwrap();
@@ -200,7 +200,7 @@ async fn two_never_run_on_one_directory(parts: Parts) {
     assert!(quarantine::put_aside(&node.launch.data_dir, None, "x").is_err());
     assert!(client.revision(Reading::Linearizable).await.is_ok(), "the first was not disturbed");
 
-    // A freeze is no end, and a killed one leaves no socket, lock or record in the way of the next.
+    // A frozen etcd has not exited. A killed one leaves no socket, lock or state file that blocks the next start.
     node.freeze().await;
     assert!(!node.child().has_ended());
     let error = client.within(Duration::from_millis(100)).promote(e2d_core::id::MemberId(1)).await.unwrap_err();
@@ -233,9 +233,9 @@ async fn a_missing_quorum_is_seen(parts: Parts) {
     let client = node.client().await;
     let mut observer = Observer::new(client, data_dir);
     let seen = observer.look(Some(node.child()), Moment(1), Ask { members: true, metrics: true }).await;
-    // It takes connections, and says nothing on them until it has joined.
+    // etcd accepts connections but does not respond until it has joined a quorum.
     assert!(seen.status.is_none() && seen.members.is_none() && seen.metrics.unwrap().is_ok());
     assert_eq!(seen.listening_since, None, "it does not lead");
-    // Until it has joined, etcd does not close in order, and need not.
+    // Before it has joined a quorum, etcd skips the graceful shutdown, which is harmless.
     assert_eq!(node.stop().await.cause, Cause::Stopped);
 }

@@ -4,7 +4,7 @@
 //! fails the test with a message. Each etcd uses loopback addresses unique to the test process and is always killed
 //! when its test ends. Data is on a RAM disk, so power loss is not covered.
 
-// Every scenario is one function of the version, run as a test of its own for each.
+// Generates one test per etcd version for each scenario function.
 macro_rules! on_each_version {
     ($($scenario:ident),+ $(,)?) => {
         on_each_version!(@ v3_4 V3_4 $($scenario),+);

@@ -17,7 +17,7 @@ on_each_version!(a_restore_raises_the_revision, a_failed_restore_changes_nothing
 
 const BUMP: u64 = 1_000_000_000;
 
-/// Streams a member's database into a file.
+/// Streams a snapshot into a file.
 async fn archive(client: &Client, path: &Utf8Path) {
     let mut file = std::fs::File::create(path).unwrap();
     let mut snapshot = client.snapshot().await.unwrap();
@@ -30,7 +30,8 @@ async fn archive(client: &Client, path: &Utf8Path) {
     assert_eq!((remaining, file.metadata().unwrap().len() % 512), (0, 32), "a database and its digest");
 }
 
-/// A member with ten keys and two volatile ones, and its archive.
+/// Returns a stopped member with ten keys plus some under and next to the volatile prefix, its snapshot, and its
+/// revision.
 async fn archived(parts: &Parts) -> (Node, Utf8PathBuf, Revision) {
     let mut node = Node::new(parts, "n0");
     let client = node.serve().await;
@@ -87,7 +88,7 @@ async fn a_restore_raises_the_revision(parts: Parts) {
     let left: Vec<&str> = left.kvs().iter().map(|found| found.key_str().unwrap()).collect();
     assert_eq!(left, [MARKER, "/_e2e"], "what is not ours is not touched");
 
-    // The calls of maintenance, on what was restored.
+    // Maintenance calls work on the restored data.
     client.compact(marked).await.unwrap();
     let error = client.compact(Revision(marked.0 + 100)).await.unwrap_err();
     assert_eq!(error.kind, Kind::FutureRevision, "{error}");
@@ -113,7 +114,7 @@ async fn a_failed_restore_changes_nothing(parts: Parts) {
     assert_eq!(node.inspect(), Contents::Empty);
     assert!(!node.home().join("restore").exists(), "no copy is left");
 
-    // A digest at the end that is wrong, as after a transfer that was not noticed to fail.
+    // A wrong trailing checksum, as after an undetected transfer error.
     let (source, path, _) = archived(&parts).await;
     let mut bytes = std::fs::read(&path).unwrap();
     *bytes.last_mut().unwrap() ^= 1;
@@ -122,7 +123,7 @@ async fn a_failed_restore_changes_nothing(parts: Parts) {
     assert!(matches!(error, RestoreError::Tool { .. }), "{error}");
     assert_eq!(node.inspect(), Contents::Empty);
 
-    // What an interrupted one left is not in the way of the next, nor are folders of a start that was cut short.
+    // Leftovers of an interrupted restore or an interrupted start do not block the next restore.
     std::fs::create_dir_all(node.home().join("restore/made/member/wal")).unwrap();
     std::fs::create_dir_all(node.launch.data_dir.join("member/snap")).unwrap();
     restore::restore(programs, &node.launch, &path, BUMP).await.unwrap();
@@ -136,7 +137,7 @@ async fn one_of_three_founders_is_restored(parts: Parts) {
     let founders: Vec<(String, Vec<Url>)> = (0..3).map(|n| (format!("r{n}"), vec![url("http")])).collect();
     let start = Start::Found { founders: founders.clone(), token: "e2d-three".to_owned() };
     let mut node = Node::with(&parts, "r1", founders[1].1[0].clone(), start);
-    // Its log stands on another disk.
+    // Put the WAL on a separate disk.
     let other_disk = tempfile::tempdir_in("/dev/shm").unwrap();
     let wal_dir = Utf8Path::from_path(other_disk.path()).unwrap().join("wal");
     node.launch.wal_dir = Some(wal_dir.clone());
@@ -148,7 +149,7 @@ async fn one_of_three_founders_is_restored(parts: Parts) {
     assert_eq!((node.data().member, node.data().cluster), (restored.member, restored.cluster));
     assert!(wal_dir.exists() && !node.launch.data_dir.join("member/wal").exists());
 
-    // Alone it is no quorum, but it is the member that was restored.
+    // The restored member starts, but has no quorum alone.
     node.start();
     let client = node.client().await;
     crate::rig::until("its own voice", async || {
@@ -165,7 +166,7 @@ async fn one_of_three_founders_is_restored(parts: Parts) {
 
 const DATA_DIR: &str = "E2D_TEST_RESTORE_INTO";
 
-/// Another process that restores, and is killed meanwhile.
+/// Runs in a subprocess: starts a restore, and is killed during it.
 async fn predecessor(data_dir: &str) {
     let mut node = Node::new(&Parts::of(Minor::V3_6).await, "n0");
     node.settle_in(data_dir);
@@ -175,7 +176,7 @@ async fn predecessor(data_dir: &str) {
     let _ = restore::restore(&programs, &node.launch, &beside.join("database"), 0).await;
 }
 
-/// S19: a restore ends with the e2d that makes it, and nothing goes on writing a copy of the database.
+/// S19: the restore tool dies with e2d, so no orphan keeps writing a copy of the database.
 #[tokio::test]
 async fn a_tool_ends_with_its_e2d() {
     // This test is also the entry point of its subprocess.
@@ -202,7 +203,7 @@ async fn a_tool_ends_with_its_e2d() {
     let process = Utf8PathBuf::from(format!("/proc/{}", pid.trim()));
     crate::rig::until("the end of the tool", async || {
         let state = std::fs::read_to_string(process.join("stat")).unwrap_or_default();
-        // One that has ended and that nobody waits for is still listed.
+        // An unreaped process is still listed, as a zombie.
         if state.is_empty() || state.contains(") Z ") { Ok(()) } else { Err(state) }
     })
     .await;

@@ -14,17 +14,17 @@ use std::ops::{Deref, DerefMut};
 use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
-/// How long anything may take before a test gives up.
+/// The timeout for every wait in these tests.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// The programs of one version.
+/// The binaries of one etcd version.
 pub(crate) struct Parts {
     pub(crate) minor: Minor,
     pub(crate) programs: Programs,
 }
 
 impl Parts {
-    /// Finds them; the tools that 3.4 lacks are those of 3.5.
+    /// Locates the binaries. etcd 3.4 has no `etcdutl`, so it uses the one from 3.5.
     pub(crate) async fn of(minor: Minor) -> Self {
         let root = match std::env::var("E2D_TEST_PARTS") {
             Ok(root) => Utf8PathBuf::from(root),
@@ -38,9 +38,9 @@ impl Parts {
     }
 }
 
-/// A loopback address that belongs to this process, and a port on it that nobody was given before.
+/// Returns a loopback address unique to this process, and a port that has not been handed out before.
 ///
-/// Nothing has to be tried: 127.0.0.0/8 is all local, and process ids have 22 bits.
+/// No probing is needed: all of 127.0.0.0/8 is local, and a PID has at most 22 bits.
 pub(crate) fn address() -> (Ipv4Addr, u16) {
     static NEXT: AtomicU16 = AtomicU16::new(20_000);
     let [_, a, b, c] = std::process::id().to_be_bytes();
@@ -52,7 +52,7 @@ pub(crate) fn url(scheme: &str) -> Url {
     format!("{scheme}://{ip}:{port}").parse().unwrap()
 }
 
-/// One etcd, its data directory, and a client of its socket.
+/// One etcd process with its configuration and data directory.
 pub(crate) struct Node {
     pub(crate) launch: Launch,
     pub(crate) program: programs::Program,
@@ -60,12 +60,12 @@ pub(crate) struct Node {
     dir: Option<tempfile::TempDir>,
 }
 
-/// The node's data directory is below a folder of this name: longer than a socket's path may be.
+/// The parent of each data directory. Its name is longer than a Unix socket path may be.
 const DEEP: &str =
     "a-folder-whose-name-is-so-long-that-no-unix-socket-below-it-could-be-bound-or-reached-by-its-path-of-108-bytes";
 
 impl Node {
-    /// A node that founds a cluster of itself.
+    /// Creates a node that bootstraps a single-member cluster.
     pub(crate) fn new(parts: &Parts, name: &str) -> Self {
         let peer = url("http");
         let start =
@@ -73,7 +73,7 @@ impl Node {
         Self::with(parts, name, peer, start)
     }
 
-    /// A node with this peer URL.
+    /// Creates a node with this peer URL and start mode.
     pub(crate) fn with(parts: &Parts, name: &str, peer: Url, start: Start) -> Self {
         let dir = match std::fs::metadata("/dev/shm") {
             Ok(_) => tempfile::tempdir_in("/dev/shm").unwrap(),
@@ -100,13 +100,12 @@ impl Node {
         Self { launch, program: parts.programs.etcd.clone(), child: None, dir: Some(dir) }
     }
 
-    /// Uses a data directory that somebody else made, and will remove.
+    /// Switches to a data directory that the caller created and will remove.
     pub(crate) fn settle_in(&mut self, data_dir: &str) {
         self.launch.data_dir = data_dir.into();
         self.dir = None;
     }
 
-    /// Starts it, or says why not.
     pub(crate) fn try_start(&mut self) -> Result<(), SpawnError> {
         self.child = Some(child::spawn(&self.program, &self.launch)?);
         Ok(())
@@ -116,13 +115,13 @@ impl Node {
         self.try_start().unwrap();
     }
 
-    /// Starts it and waits until it serves with a quorum.
+    /// Starts etcd and waits until it serves linearizable reads.
     pub(crate) async fn serve(&mut self) -> Client {
         self.start();
         self.served().await
     }
 
-    /// Waits until it serves with a quorum.
+    /// Waits until etcd serves linearizable reads.
     pub(crate) async fn served(&self) -> Client {
         let client = self.client().await;
         until("a linearizable read", async || {
@@ -133,7 +132,7 @@ impl Node {
         client
     }
 
-    /// A client of its socket.
+    /// Returns a client on etcd's Unix socket.
     pub(crate) async fn client(&self) -> Client {
         Client::new(Place::Unix(self.home().join(socket::CLIENT)), None, None).await.unwrap()
     }
@@ -142,35 +141,35 @@ impl Node {
         self.child.as_ref().unwrap()
     }
 
-    /// Takes over an etcd that somebody else started.
+    /// Takes ownership of an etcd that another process started.
     pub(crate) fn adopt(&mut self, child: Child) {
         self.child = Some(child);
     }
 
-    /// Lets go of it without ending it.
+    /// Gives up ownership of the process without stopping it.
     pub(crate) fn let_go(&mut self) -> Child {
         self.child.take().unwrap()
     }
 
-    /// Stops it in order.
+    /// Stops etcd gracefully.
     pub(crate) async fn stop(&mut self) -> Exit {
         self.child.take().unwrap().stop(PATIENCE).await.clone()
     }
 
-    /// Waits until it ended by itself.
+    /// Waits for etcd to exit without signaling it.
     pub(crate) async fn ended(&mut self) -> Exit {
         let child = self.child.take().unwrap();
         let ended = tokio::time::timeout(PATIENCE, child.ended()).await;
         ended.unwrap_or_else(|_| panic!("etcd did not end: {}", self.log())).clone()
     }
 
-    /// Runs it with what must end it at once.
+    /// Starts an etcd that is expected to fail, and waits for its exit.
     pub(crate) async fn dies(&mut self) -> Exit {
         self.start();
         self.ended().await
     }
 
-    /// Freezes it, and waits until every thread of it stands still.
+    /// Sends SIGSTOP and waits until every thread has stopped.
     pub(crate) async fn freeze(&self) {
         let pid = self.child().pid();
         kill_process(Pid::from_raw(pid).unwrap(), Signal::STOP).unwrap();
@@ -186,7 +185,7 @@ impl Node {
         .await;
     }
 
-    /// Ends the freeze.
+    /// Sends SIGCONT.
     pub(crate) fn thaw(&self) {
         kill_process(Pid::from_raw(self.child().pid()).unwrap(), Signal::CONT).unwrap();
     }
@@ -199,7 +198,7 @@ impl Node {
         datadir::inspect(&self.launch.data_dir, self.launch.wal_dir.as_deref()).unwrap()
     }
 
-    /// What it holds, which must be a member's data.
+    /// Inspects the data directory, and panics unless it holds a member's data.
     pub(crate) fn data(&self) -> MemberData {
         match self.inspect() {
             Contents::Member(data) => data,
@@ -207,7 +206,7 @@ impl Node {
         }
     }
 
-    /// The newest segment of its log.
+    /// Returns the path of the newest WAL segment.
     pub(crate) fn newest_segment(&self) -> Utf8PathBuf {
         let wal = self.launch.wal_dir.clone().unwrap_or_else(|| self.launch.data_dir.join("member/wal"));
         let names = wal.read_dir_utf8().unwrap().map(|entry| entry.unwrap().path().to_owned());
@@ -227,17 +226,17 @@ impl Drop for Node {
             eprintln!("--- last lines of etcd {} of {} ---\n{}", self.program.version, self.launch.name, self.log());
         }
         if let Some(child) = self.child.as_ref().filter(|child| !child.has_ended()) {
-            // A process that was not waited for keeps its number.
+            // The PID cannot have been reused, because the process has not been reaped.
             let _ = kill_process(Pid::from_raw(child.pid()).unwrap(), Signal::KILL);
         }
     }
 }
 
-/// Several nodes that found one cluster.
+/// Nodes that bootstrap one cluster together.
 pub(crate) struct Cluster(pub(crate) Vec<Node>);
 
 impl Cluster {
-    /// Nodes `n0`, `n1`, … that know each other and have not been started.
+    /// Configures nodes `n0`, `n1`, … as initial members, without starting them.
     pub(crate) fn new(parts: &Parts, size: usize) -> Self {
         let founders: Vec<(String, Vec<Url>)> = (0..size).map(|n| (format!("n{n}"), vec![url("http")])).collect();
         let node = |(name, urls): &(String, Vec<Url>)| {
@@ -247,7 +246,7 @@ impl Cluster {
         Self(founders.iter().map(node).collect())
     }
 
-    /// Starts all and waits until all serve.
+    /// Starts all nodes and waits until each serves linearizable reads.
     pub(crate) async fn serve(&mut self) -> Vec<Client> {
         self.iter_mut().for_each(Node::start);
         let mut clients = Vec::new();
@@ -257,7 +256,7 @@ impl Cluster {
         clients
     }
 
-    /// The number of the leader, once all agree on one.
+    /// Waits until all members agree on a leader, and returns its index.
     pub(crate) async fn leader(&self, clients: &[Client]) -> usize {
         let mut leader = None;
         until("one leader", async || {
@@ -288,7 +287,7 @@ impl DerefMut for Cluster {
     }
 }
 
-/// Waits for something, and says what it waited for and how it stood if it does not come.
+/// Polls until the condition returns `Ok`. On timeout, panics with `what` and the condition's last error.
 pub(crate) async fn until(what: &str, mut holds: impl AsyncFnMut() -> Result<(), String>) {
     let begun = Instant::now();
     loop {
@@ -307,7 +306,7 @@ pub(crate) async fn put(client: &Client, count: usize) {
     }
 }
 
-/// The value of a key, by a linearizable read.
+/// Reads a key linearizably.
 pub(crate) async fn get(client: &Client, key: &str) -> Option<String> {
     let answer = client.raw().kv_client().get(key, None).await.unwrap();
     answer.kvs().first().map(|found| found.value_str().unwrap().to_owned())

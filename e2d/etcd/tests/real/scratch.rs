@@ -10,12 +10,13 @@ use std::time::Duration;
 
 on_each_version!(a_copy_serves_what_was_never_agreed_on);
 
-/// What only one disk took may have been acknowledged, as far as that disk knows: it lacks the leader's last message.
+/// An entry beyond one disk's commit index may still have been acknowledged, because that disk can lack the leader's
+/// last message.
 async fn a_copy_serves_what_was_never_agreed_on(parts: Parts) {
     let mut cluster = Cluster::new(&parts, 3);
-    // So few that a raft snapshot was taken.
+    // Low enough to trigger a raft snapshot.
     cluster.iter_mut().for_each(|node| node.launch.tuning.snapshot_entries = 20);
-    // For so long a leader goes on without the others.
+    // The leader keeps its role for this long after losing its followers.
     cluster.iter_mut().for_each(|node| node.launch.tuning.election = Some(Duration::from_secs(4)));
     let clients = cluster.serve().await;
     let leader = cluster.leader(&clients).await;
@@ -51,7 +52,7 @@ async fn a_copy_serves_what_was_never_agreed_on(parts: Parts) {
     assert_eq!(cluster[leader].data(), data, "the disk is as it was");
 }
 
-/// A server that cannot run says why, and is not waited for.
+/// An etcd that cannot start returns its error instead of blocking.
 #[tokio::test]
 async fn a_copy_that_is_no_database_ends_in_an_error() {
     let parts = Parts::of(e2d_etcd::version::Minor::V3_6).await;

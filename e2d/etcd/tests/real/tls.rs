@@ -23,7 +23,7 @@ impl Authority {
         Self(CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap())
     }
 
-    /// A certificate for an address, as PEM, and its key.
+    /// Issues a server and client certificate for an IP address, with its key.
     fn issue(&self, ip: Ipv4Addr) -> (rcgen::Certificate, KeyPair) {
         let mut params = CertificateParams::new(vec![ip.to_string()]).unwrap();
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];

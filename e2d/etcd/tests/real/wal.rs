@@ -25,7 +25,7 @@ async fn a_damaged_log_is_judged_and_never_believed(parts: Parts) {
     let name = node.newest_segment().file_name().unwrap().to_owned();
     let mut bytes = std::fs::read(node.newest_segment()).unwrap();
     let used = bytes.iter().rposition(|&byte| byte != 0).unwrap() + 1;
-    // Enough of what is preallocated for a torn end.
+    // Keep enough preallocated zeros for a torn final record.
     bytes.truncate(used.next_multiple_of(512) + 512);
 
     let dir = tempfile::tempdir_in("/dev/shm").unwrap();
@@ -69,7 +69,8 @@ async fn a_damaged_log_is_judged_and_never_believed(parts: Parts) {
                 prop_assert_eq!((data.cluster, data.member), (whole.cluster, whole.member));
                 prop_assert!(data.last.index <= whole.last.index, "{:?}", data);
                 prop_assert!(data.hard_state.commit <= whole.hard_state.commit, "{:?}", data);
-                // A shorter log says that it is one, unless nothing is left behind a record.
+                // Lost entries must be reported as a torn write, unless the WAL was truncated or zeroed at a record
+                // boundary.
                 let shorter = data.last < whole.last;
                 prop_assert!(
                     !shorter || data.torn.is_some() || matches!(harm, Harm::Cut | Harm::Zero(_)),

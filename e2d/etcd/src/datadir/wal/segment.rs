@@ -9,15 +9,15 @@ use prost::Message;
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
-/// The largest record that is read. etcd's requests have 1.5 MiB at most, unless it is told otherwise.
+/// The largest record that is read. By default, etcd limits requests to 1.5 MiB.
 const LARGEST_RECORD_BYTES: u64 = 128 << 20;
-/// The longest end of a segment that is searched. etcd preallocates 64 MB.
+/// The most data that is scanned after the last record. etcd preallocates 64 MB per segment.
 const LONGEST_REST_BYTES: u64 = 1 << 30;
-/// What a disk writes as one, at least (etcd: `minSectorSize`).
+/// The smallest unit that a disk writes atomically (etcd's `minSectorSize`).
 const SECTOR: u64 = 512;
 const FRAME: u64 = 8;
 
-/// What a record is, but for the sums, which are dealt with here.
+/// The type of a WAL record. CRC records are handled in this module and never returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Metadata,
@@ -26,16 +26,16 @@ pub(super) enum Kind {
     Snapshot,
 }
 
-/// What came next.
+/// The result of reading the next record.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Step<'a> {
-    /// A whole record.
+    /// A complete record.
     Record { kind: Kind, data: &'a [u8] },
-    /// The segment ends in order.
+    /// The segment ends cleanly.
     End,
-    /// The newest segment ends in a record that was not written whole.
+    /// The newest segment ends in a partially written record.
     Torn { lost_bytes: u64 },
-    /// No crash does this.
+    /// Corruption that a crash cannot explain.
     Damaged(&'static str),
 }
 
@@ -49,7 +49,7 @@ pub(super) struct Record {
     pub(super) data: Vec<u8>,
 }
 
-/// A segment that is being read.
+/// A reader for one WAL segment.
 pub(super) struct Segment {
     file: BufReader<File>,
     size: u64,
@@ -58,33 +58,33 @@ pub(super) struct Segment {
     record: Record,
 }
 
-/// Why a frame is not a record.
+/// The reason that a frame is invalid.
 enum Fault {
-    /// As a crash leaves it, if it is the last one.
+    /// A partial write, which a crash explains if it is the last frame.
     Torn,
-    /// As no crash leaves it.
+    /// Corruption that a crash cannot explain.
     Damaged(&'static str),
 }
 
 impl Segment {
-    /// Opens one; `crc` is the sum at the end of the segment before it.
+    /// Opens a segment. `crc` is the running CRC at the end of the previous segment.
     pub(super) fn open(path: &Utf8Path, crc: u32) -> io::Result<Self> {
         let file = File::open(path)?;
         let size = file.metadata()?.len();
         Ok(Self { file: BufReader::with_capacity(1 << 16, file), size, offset: 0, crc, record: Record::default() })
     }
 
-    /// Where the next frame begins: behind the last whole record.
+    /// Returns the offset of the next frame, just after the last complete record.
     pub(super) fn offset(&self) -> u64 {
         self.offset
     }
 
-    /// The sum so far.
+    /// Returns the running CRC.
     pub(super) fn crc(&self) -> u32 {
         self.crc
     }
 
-    /// Reads on; sums are checked and not shown. To be called no more after anything but a record.
+    /// Reads the next record, verifying and skipping CRC records. Do not call this again after any other result.
     pub(super) fn next(&mut self, is_last: bool) -> io::Result<Step<'_>> {
         loop {
             let frame = match self.size.saturating_sub(self.offset) {
@@ -106,14 +106,14 @@ impl Segment {
         }
     }
 
-    /// The next length; zero in what is preallocated.
+    /// Reads the next frame's length field, which is zero in preallocated space.
     fn length(&mut self) -> io::Result<u64> {
         let mut bytes = [0; FRAME as usize];
         self.file.read_exact(&mut bytes)?;
         Ok(u64::from_le_bytes(bytes))
     }
 
-    /// Reads the frame of this length; `None` is a sum.
+    /// Reads the frame with this length field. Returns `None` for a CRC record.
     fn frame(&mut self, length: u64) -> io::Result<Result<Option<Kind>, Fault>> {
         let (bytes, padding) = split(length);
         let body = bytes + padding;
@@ -145,7 +145,7 @@ impl Segment {
             }
             self.crc = crc;
         } else {
-            // A chain begins with the first segment that is still there.
+            // Older segments may have been purged, so the first remaining one starts the CRC chain.
             if self.crc != 0 && record.crc != self.crc {
                 return Ok(Err(Fault::Damaged("CRC does not match the previous WAL segment")));
             }
@@ -156,7 +156,7 @@ impl Segment {
         Ok(Ok(kind))
     }
 
-    /// What the newest segment ends in: order, a torn record, or damage with intact records behind it.
+    /// Classifies the tail of the newest segment: a clean end, a torn record, or corruption followed by valid records.
     fn end(&mut self) -> io::Result<Step<'_>> {
         if self.size - self.offset > LONGEST_REST_BYTES {
             return Ok(Step::Damaged("more than 1 GiB follows the last record"));
@@ -170,12 +170,12 @@ impl Segment {
         loop {
             let count = self.file.read(&mut buffer)?;
             let Some(chunk) = buffer.get(..count).filter(|chunk| !chunk.is_empty()) else { break };
-            // Nearly all of it is preallocated: no byte of that is looked at one by one.
+            // Most of the tail is preallocated zeros, so compare whole chunks before scanning bytes.
             let last = if nothing.starts_with(chunk) { None } else { chunk.iter().rposition(|&byte| byte != 0) };
             if let Some(last) = last {
                 lost_bytes = read + last as u64 + 1;
             }
-            // Kept only as far as there is something in it.
+            // Buffer the tail only up to its last nonzero chunk.
             if lost_bytes <= LARGEST_RECORD_BYTES && lost_bytes > rest.len() as u64 {
                 rest.resize(read as usize, 0);
                 rest.extend_from_slice(chunk);
@@ -192,7 +192,7 @@ impl Segment {
     }
 }
 
-/// The frame of raft's own state, behind records with this sum.
+/// Encodes a hard state as a frame that continues the CRC chain from `crc`.
 pub(super) fn frame(crc: u32, state: &[u8]) -> Vec<u8> {
     let record = Record { kind: 3, crc: crc32c::crc32c_append(crc, state), data: state.to_vec() }.encode_to_vec();
     let padding = record.len().next_multiple_of(FRAME as usize) - record.len();
@@ -200,13 +200,13 @@ pub(super) fn frame(crc: u32, state: &[u8]) -> Vec<u8> {
     [&(record.len() as u64 | mark).to_le_bytes(), record.as_slice(), &vec![0; padding]].concat()
 }
 
-/// A length's bytes of record and of padding.
+/// Splits a length field into the record size and the padding size.
 fn split(length: u64) -> (u64, u64) {
     let padding = if length >> 63 == 1 { length >> 56 & 7 } else { 0 };
     (length & !(0xff << 56), padding)
 }
 
-/// Whether a disk's sector of the frame was never written (etcd: `isTornEntry`).
+/// Returns whether any disk sector of the frame is all zeros, and so was never written (etcd's `isTornEntry`).
 fn has_empty_sector(mut frame: &[u8], mut offset: u64) -> bool {
     while !frame.is_empty() {
         let length = ((SECTOR - offset % SECTOR) as usize).min(frame.len());
@@ -220,7 +220,7 @@ fn has_empty_sector(mut frame: &[u8], mut offset: u64) -> bool {
     false
 }
 
-/// Whether two records that chain stand anywhere in what is behind a fault.
+/// Returns whether the data after an invalid frame contains two consecutive records with chained CRCs.
 fn has_intact_records(rest: &[u8]) -> bool {
     let aligned = (FRAME as usize..rest.len()).step_by(FRAME as usize);
     aligned.filter_map(|at| record_at(rest, at)).any(|(record, next)| {
@@ -230,11 +230,11 @@ fn has_intact_records(rest: &[u8]) -> bool {
     })
 }
 
-/// A record at a place, and the place behind it.
+/// Decodes the record at an offset, and returns it with the offset of the next frame.
 fn record_at(rest: &[u8], at: usize) -> Option<(Record, usize)> {
     let (length, body) = rest.get(at..)?.split_first_chunk::<{ FRAME as usize }>()?;
     let (bytes, padding) = split(u64::from_le_bytes(*length));
-    // The first field of a record is its kind: a cheap test before the dear one.
+    // A record starts with the tag of its type field. Check that first, because decoding is expensive.
     if bytes == 0 || bytes > body.len() as u64 || body.first() != Some(&0x08) {
         return None;
     }

@@ -21,7 +21,7 @@ impl Writer {
         writer
     }
 
-    /// A segment that follows one which ended with this sum.
+    /// Starts a segment that continues the CRC chain from `crc`.
     fn after(crc: u32) -> Self {
         let mut writer = Self { bytes: Vec::new(), crc };
         writer.frame(&Record { kind: 4, crc, data: Vec::new() });
@@ -52,7 +52,7 @@ impl Writer {
         self.bytes.extend(std::iter::repeat_n(0, padding));
     }
 
-    /// The segment as it is on the disk, with room for more.
+    /// Returns the segment with trailing zeros, like etcd's preallocated files.
     fn preallocated(&self) -> Vec<u8> {
         let mut bytes = self.bytes.clone();
         bytes.resize(bytes.len() + 4096, 0);
@@ -76,7 +76,7 @@ fn damage(result: Result<Wal, WalError>) -> (u64, String) {
     }
 }
 
-/// Ten entries of 300 bytes, each with the commit of the one before.
+/// Writes ten 300-byte entries, each followed by a hard state that commits the previous entry.
 fn ten() -> Writer {
     let mut writer = Writer::first();
     for index in 1..=10 {
@@ -184,7 +184,7 @@ fn a_damaged_length_does_not_pass_for_a_torn_end() {
     assert_eq!(whole.last.index, 10);
 }
 
-/// Where frames begin.
+/// Returns the offset of each frame.
 fn frames(bytes: &[u8]) -> Vec<usize> {
     let mut found = Vec::new();
     let mut at = 0;
@@ -224,16 +224,16 @@ fn a_sparse_giant_costs_nothing() {
 }
 
 proptest! {
-    /// Whatever of the newest segment a crash kept, it is a shorter log and never damage.
+    /// Truncating the newest segment at any point, as a crash can, yields a shorter WAL rather than corruption.
     #[test]
     fn any_cut_is_a_shorter_log(cut in 0_usize..4000, preallocated: bool) {
         let mut writer = ten();
         let whole = writer.bytes.len();
-        // The last entry stands before the last state; its padding says nothing.
+        // The last entry precedes the last hard state. Its padding is zeros, so losing that changes nothing.
         let [.., entry, state] = frames(&writer.bytes)[..] else { unreachable!() };
         let padding = usize::from(writer.bytes[entry + 7] & 7);
         let mut cut = cut.min(whole);
-        // What was never written reads as zeros, sector by sector.
+        // Unwritten sectors of a preallocated file read as zeros.
         if preallocated {
             cut -= cut % 512;
             writer.bytes.truncate(cut);
@@ -247,7 +247,7 @@ proptest! {
                 let kept = if preallocated { cut + padding >= state } else { cut >= state };
                 prop_assert_eq!(wal.last.index == 10, kept);
             }
-            // Before the metadata there is no telling whose it is.
+            // Without the metadata record, the member is unknown.
             Err(WalError::Damaged { what, .. }) => prop_assert_eq!(what, "metadata record is missing"),
             Err(other) => panic!("{other}"),
         }
@@ -262,7 +262,7 @@ proptest! {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(2_000))]
 
-    /// Nothing that stands on a disk makes it panic, invents entries, or makes it somebody else's.
+    /// Corruption never causes a panic, extra entries, or wrong cluster or member IDs.
     #[test]
     fn hostile_bytes_are_judged(
         at in 0_usize..4000,
@@ -272,7 +272,8 @@ proptest! {
     ) {
         let writer = ten();
         let mut bytes = writer.preallocated();
-        // Often where it stands whose the log is, and what was said last.
+        // Often target the records that matter most: the metadata, the snapshot, the last entry and the last hard
+        // state.
         let [_, metadata, snapshot, .., entry, state] = frames(&writer.bytes)[..] else { unreachable!() };
         let at = near.map_or(at, |(frame, within)| [metadata, snapshot, entry, state][frame] + within);
         for (offset, byte) in with.iter().enumerate() {
