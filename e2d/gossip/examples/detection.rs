@@ -11,7 +11,7 @@ use e2d_gossip::State;
 use std::time::{Duration, Instant};
 use world::{World, millis, quantile};
 
-/// For so long a whole cluster is watched for false suspicions.
+/// How long a healthy cluster is observed for false suspicions.
 const CALM: Duration = Duration::from_mins(1);
 
 fn main() {
@@ -23,8 +23,8 @@ fn main() {
     freeze_for_a_day();
 }
 
-/// Three nodes at 10 % loss, one of which stands still for 5 s now and then: nobody who uses a timeout
-/// of 10 s may take it for dead.
+/// Simulates a day of three nodes with 10 % packet loss and random 5 s freezes. No node may stay marked down long
+/// enough to trigger a 10 s timeout.
 fn freeze_for_a_day() {
     let (mut longest, mut freezes, mut suspicions, mut deaths) = (Duration::ZERO, 0, 0, 0);
     for hour in 0..24 {

@@ -1,4 +1,4 @@
-//! Measures propagation time and per-node traffic with 1,000 nodes (T11), in virtual time.
+//! Measures propagation time and per-node traffic with 1,000 nodes, in virtual time.
 //!
 //! `cargo run --release -p e2d-gossip --example thousand [NODES] [LOSS]`
 #![expect(clippy::print_stdout, reason = "its output is its purpose")]
@@ -11,11 +11,11 @@ use e2d_gossip::State;
 use std::time::{Duration, Instant};
 use world::{World, millis, quantile};
 
-/// What a machine that advertises a few services says: about so many bytes.
+/// An item body of about the size that a machine with a few services publishes.
 const WORD: &str = "0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789\
                     0123456789012345678901234567890123456789012345678901234567890123456789012345678901234567890123456789";
 
-/// How exactly times are measured.
+/// The resolution of the time measurements.
 const STEP: Duration = Duration::from_millis(10);
 
 fn main() {
@@ -71,7 +71,7 @@ fn main() {
     println!("{} events in {:?} of real time", world.happenings, started.elapsed());
 }
 
-/// Whether everybody has everybody alive, and everybody's word.
+/// Returns whether every node sees all others as alive and has all their items.
 fn is_complete(world: &World, nodes: u32) -> bool {
     (0..nodes).all(|n| {
         let engine = world.engine(n);

@@ -9,34 +9,34 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// The most seeds; what a caller gives beyond is ignored.
+/// Seeds beyond this number are ignored.
 pub(crate) const MAX_SEEDS: usize = 256;
 
-/// No address is greeted twice within this.
+/// The minimum time between two hellos to one address.
 const MIN_GAP: Duration = Duration::from_millis(50);
 
 const FIRST: Duration = Duration::from_millis(100);
-/// How often a seed is greeted at the first pace: for some ten seconds.
+/// How many hellos a seed gets at the initial interval before backoff starts: about ten seconds' worth.
 const FAST_TRIES: u32 = 100;
 const SEED_CAP: Duration = Duration::from_secs(2);
 const ALIAS_PAUSE: Duration = Duration::from_secs(10);
 const DEAD_FIRST: Duration = Duration::from_secs(1);
 const DEAD_CAP: Duration = Duration::from_millis(2_400);
-/// So many silent addresses are greeted at full pace; with more, each waits longer.
+/// The number of unreachable addresses that are retried at the full rate. With more, the intervals grow in proportion.
 const AT_FULL_PACE: u32 = 16;
 
-/// Why an address is greeted.
+/// Why an address needs a handshake.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Reason {
-    /// A seed that is no live peer.
+    /// A seed that is not a live peer.
     Seed,
-    /// A peer held dead.
+    /// A peer that is marked down.
     Dead,
-    /// A live peer that has not yet shown itself to us; greeted in small clusters only.
+    /// A live peer that has no session with this node yet. Only applies in small clusters.
     Unmet,
-    /// Something waits to be sent there.
+    /// A payload is queued for the address.
     Delivery,
-    /// A seed whose process advertises another address, as it seems.
+    /// A seed whose process appears to advertise a different address.
     Alias,
 }
 
@@ -51,7 +51,7 @@ pub(crate) struct Contacts {
     seeds: BTreeSet<SocketAddr>,
     /// Seeds whose process advertises another address.
     aliases: BTreeMap<SocketAddr, SocketAddr>,
-    /// Those with a timer set.
+    /// The addresses that have a retry timer.
     asked: BTreeMap<SocketAddr, Asked>,
 }
 
@@ -66,34 +66,34 @@ impl Contacts {
         self.seeds.contains(&addr)
     }
 
-    /// The seeds that lead to `addr`.
+    /// Returns the seeds that resolve to `addr`.
     pub(crate) fn seeds_of(&self, addr: SocketAddr) -> Vec<SocketAddr> {
         self.seeds.iter().copied().filter(|seed| self.target(*seed) == addr).collect()
     }
 
-    /// Where a seed leads.
+    /// Resolves a seed to the address that its process advertises. Other addresses resolve to themselves.
     pub(crate) fn target(&self, addr: SocketAddr) -> SocketAddr {
         self.aliases.get(&addr).copied().unwrap_or(addr)
     }
 
-    /// Whoever is at the seed advertises `target`.
+    /// Records that the process at `seed` advertises `target`.
     pub(crate) fn alias(&mut self, seed: SocketAddr, target: SocketAddr) {
         if self.seeds.contains(&seed) {
             self.aliases.insert(seed, target);
         }
     }
 
-    /// Whoever is at the address advertises it.
+    /// Records that the process at `addr` advertises `addr` itself.
     pub(crate) fn forget_alias(&mut self, addr: SocketAddr) {
         self.aliases.remove(&addr);
     }
 
-    /// The process at `target` is dead: somebody else may be at the seeds that led there.
+    /// Removes the aliases of a dead process, because another process may now answer at those seeds.
     pub(crate) fn forget_aliases_of(&mut self, target: SocketAddr) {
         self.aliases.retain(|_, to| *to != target);
     }
 
-    /// Whether the address needs a timer; it is taken to have one from now on.
+    /// Starts tracking retries for an address. Returns `true` if it is new, in which case the caller must set a timer.
     pub(crate) fn start(&mut self, addr: SocketAddr) -> bool {
         let is_new = !self.asked.contains_key(&addr);
         self.asked.entry(addr).or_default();
@@ -104,7 +104,7 @@ impl Contacts {
         self.asked.remove(&addr);
     }
 
-    /// Whether the address may be greeted now; it is taken to be greeted.
+    /// Returns whether a hello may be sent to the address now, and if so records it as sent.
     pub(crate) fn greet(&mut self, addr: SocketAddr, now: Moment) -> bool {
         let Some(asked) = self.asked.get_mut(&addr) else { return true };
         let may = asked.last.is_none_or(|last| now.since(last) >= MIN_GAP);
@@ -114,7 +114,7 @@ impl Contacts {
         may
     }
 
-    /// How long to wait before the next greeting, before jitter.
+    /// Counts an attempt and returns the delay before the next hello, without jitter.
     pub(crate) fn pause(&mut self, addr: SocketAddr, why: Reason) -> Duration {
         let crowd = 1 + self.asked.len() as u32 / AT_FULL_PACE;
         let Some(asked) = self.asked.get_mut(&addr) else { return SEED_CAP };

@@ -2,49 +2,50 @@
 
 use std::fmt;
 
-/// Why a packet, or a part of one, was dropped. Dropping changed nothing but the counter.
+/// Why a packet, or part of one, was dropped. A drop changes nothing but its counter.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Rejection {
     /// Shorter than a header, a tag and one byte.
     Truncated,
-    /// Longer than a datagram or a frame may be.
+    /// Exceeds the size limit of a datagram or frame.
     Oversized,
-    /// A wire version that this program does not speak.
+    /// Has an unsupported wire version.
     Version,
-    /// Sealed under a key that is not in the ring: a stranger, or a rotation that skipped a round.
+    /// Encrypted with a key that is not in the keyring. The sender is not in this cluster, or a key rotation skipped a
+    /// step.
     UnknownKey,
-    /// The key id is ours, but the packet does not open.
+    /// The key ID is known, but authentication failed.
     Forged,
-    /// Our own packet came back.
+    /// Sent by this process itself.
     Own,
-    /// Bound to no receiver, though only a greeting may be.
+    /// Names no receiver boot ID, which only a hello may omit.
     Unbound,
-    /// Bound to another process: late, or replayed, or the sender does not know that we restarted.
+    /// Addressed to another boot ID. The packet is late or replayed, or the sender has not noticed a restart.
     OtherBoot,
-    /// From a process that has not yet shown that it is alive now.
+    /// From a process that has not completed a handshake.
     NoSession,
-    /// Seen before, or too old to tell.
+    /// A duplicate, or older than the anti-replay window.
     Replayed,
-    /// Answers a greeting that we did not send lately.
+    /// A hello reply that does not echo a recent challenge.
     Stale,
-    /// Answers a recent greeting, but its sender advertises another address: that one is greeted.
+    /// A reply to a recent hello from a process that advertises a different address. The handshake is retried there.
     Alias,
-    /// Too many greetings from there.
+    /// A hello that exceeded its sender's rate limit.
     Limited,
-    /// A kind of message from a later version: ignored.
+    /// A message kind from a newer release.
     UnknownKind,
-    /// It opened, but its content cannot be read or contradicts its header.
+    /// Authentic, but the payload cannot be parsed or contradicts the header.
     Malformed,
-    /// A table is at its bound.
+    /// A table or queue is at its limit.
     Full,
-    /// Somebody else advertises our address.
+    /// Another process advertises this node's address.
     AddressClash,
-    /// foca refused it.
+    /// foca returned an error.
     Swim,
 }
 
 impl Rejection {
-    /// All of them, in the order of their labels in metrics.
+    /// All variants, in the order of their metric labels.
     pub const ALL: [Self; 18] = [
         Self::Truncated,
         Self::Oversized,
@@ -66,7 +67,7 @@ impl Rejection {
         Self::Swim,
     ];
 
-    /// A stable label for metrics and logs.
+    /// Returns a stable label for metrics and logs.
     #[must_use]
     pub fn label(self) -> &'static str {
         match self {
@@ -98,38 +99,36 @@ impl fmt::Display for Rejection {
     }
 }
 
-/// Totals since the engine was made.
+/// Totals since the engine was created.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Counters {
-    /// Datagrams and frames received, good or bad.
+    /// Datagrams and frames received, including rejected ones.
     pub packets_in: u64,
-    /// Their bytes.
     pub bytes_in: u64,
     /// Datagrams and frames sent.
     pub packets_out: u64,
-    /// Their bytes.
     pub bytes_out: u64,
-    /// How often a peer was suspected, by us or by others.
+    /// The number of times that a peer was suspected, by this node or another.
     pub suspicions: u64,
-    /// Suspicions that the peer refuted: it was alive.
+    /// Suspicions that the peer refuted.
     pub false_suspicions: u64,
-    /// Peers held dead that came back as the same process: they were alive, or cut off, or frozen.
+    /// Peers that were marked down and then returned as the same process, for example after a partition or a freeze.
     pub false_deaths: u64,
-    /// How often we were held dead, or displaced, and took a new bump.
+    /// The number of times that this process raised its bump after being marked down or superseded.
     pub renewals: u64,
-    /// How often this process noticed that it had not run for a while.
+    /// The number of times that this process detected that it had been frozen.
     pub freezes: u64,
     rejected: [u64; Rejection::ALL.len()],
 }
 
 impl Counters {
-    /// Packets or parts dropped for `why`.
+    /// Returns the number of drops for one reason.
     #[must_use]
     pub fn rejected(&self, why: Rejection) -> u64 {
         self.rejected[why as usize]
     }
 
-    /// Packets or parts dropped for any reason.
+    /// Returns the number of drops for all reasons.
     #[must_use]
     pub fn rejected_total(&self) -> u64 {
         self.rejected.iter().sum()

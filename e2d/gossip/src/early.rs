@@ -9,7 +9,7 @@ use e2d_core::time::Moment;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// How long after our answer to a hello its confirmation may take, before we ask ourselves.
+/// How long to wait for the initiator to confirm a hello reply before this node sends a hello of its own.
 const CONFIRMATION: Duration = Duration::from_millis(200);
 
 const MAX_ANSWERED: usize = 1024;
@@ -21,25 +21,25 @@ const MAX_BYTES: usize = 256 * 1024;
 pub(crate) struct Early {
     payloads: BTreeMap<(NodeId, BootId), BTreeMap<u64, Vec<u8>>>,
     bytes: usize,
-    /// When we last answered whose hello with a challenge.
+    /// When each process was last sent a challenge in reply to its hello.
     answered: BTreeMap<(NodeId, BootId), Moment>,
 }
 
 impl Early {
-    /// Takes note that a process was asked to confirm that it is alive.
+    /// Records that a process was sent a challenge.
     pub(crate) fn answer(&mut self, node: NodeId, boot: BootId, now: Moment) {
         if self.answered.len() < MAX_ANSWERED {
             self.answered.insert((node, boot), now);
         }
     }
 
-    /// Whether a process will confirm by itself. To ask it would open the session with a later packet,
-    /// and so lose what it has sent before.
+    /// Returns whether the process is still expected to echo a challenge. Sending it a hello now would open the session
+    /// at a later counter, and lose the packets that it has already sent.
     pub(crate) fn is_about_to_confirm(&self, node: NodeId, boot: BootId, now: Moment) -> bool {
         self.answered.get(&(node, boot)).is_some_and(|at| now.since(*at) < CONFIRMATION)
     }
 
-    /// Keeps a payload, if there is room.
+    /// Buffers a payload, unless a limit is reached.
     pub(crate) fn keep(&mut self, node: NodeId, boot: BootId, counter: u64, payload: Vec<u8>) {
         let count = self.payloads.get(&(node, boot)).map(BTreeMap::len);
         let has_room = count.map_or(self.payloads.len() < MAX_PROCESSES, |count| count < MAX_PER_PROCESS);
@@ -49,7 +49,7 @@ impl Early {
         }
     }
 
-    /// What a process sealed after its packet `opener`, in that order.
+    /// Removes a process's buffered payloads, and returns those with a counter above `opener`, in order.
     pub(crate) fn take(&mut self, node: NodeId, boot: BootId, opener: u64) -> BTreeMap<u64, Vec<u8>> {
         let mut payloads = self.payloads.remove(&(node, boot)).unwrap_or_default();
         self.bytes -= payloads.values().map(Vec::len).sum::<usize>();

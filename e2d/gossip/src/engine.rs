@@ -34,16 +34,17 @@ use rand_chacha::ChaCha8Rng;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Up to this many live peers everybody speaks to everybody; with more, to a few at random.
+/// Up to this many live peers, a cluster is small and updates go to every peer. In a larger one they go to a random
+/// few.
 const SMALL: usize = 8;
 
-/// How often old things are forgotten.
+/// How often expired state is removed.
 const SWEEP: Duration = Duration::from_secs(5);
 
-/// Whoever is this late for a timer did not run, and has no right to call others silent.
+/// If a timer fires this late, the process was frozen, and must not count that time against its peers.
 const FREEZE: Duration = Duration::from_millis(250);
 
-/// One node's gossip.
+/// One node's gossip state machine.
 pub struct Engine {
     now: Moment,
     me: Identity,
@@ -57,20 +58,20 @@ pub struct Engine {
     early: Early,
     challenges: Challenges,
     limiter: Limiter,
-    /// How often we may take a higher bump of our own accord.
+    /// Rate-limits the bump increases that the engine itself initiates.
     renewals: Bucket,
-    /// How often we may tell somebody all members of a large cluster.
+    /// Rate-limits sending the member list of a large cluster.
     member_lists: Bucket,
     contacts: Contacts,
     waiting: Waiting,
     peers: Peers,
     items: Items,
     counters: Counters,
-    /// Counts our own words.
+    /// The number of items that this process has published.
     said: u64,
-    /// Counts our comparisons.
+    /// The number of anti-entropy rounds, used to pick peers round-robin.
     compared: usize,
-    /// When there was last anything to tell.
+    /// The time of the last event or publish.
     stirred: Moment,
     has_left: bool,
     sends: Vec<Send>,
@@ -78,8 +79,8 @@ pub struct Engine {
 }
 
 impl Engine {
-    /// An engine that knows nobody. `seed` is all the randomness that it will ever have; in production
-    /// it comes from the operating system.
+    /// Creates an engine with no peers. `seed` is its only source of randomness, and comes from the operating system in
+    /// production.
     pub fn new(settings: Settings, now: Moment, seed: u64) -> Result<Self, SettingsError> {
         settings.check()?;
         let Settings { node, boot, addr, keys, timing } = settings;
@@ -120,7 +121,7 @@ impl Engine {
         Ok(engine)
     }
 
-    /// Takes one input. `now` must not go back; if it does, it is taken to stand still.
+    /// Processes one input. If `now` is earlier than in a previous call, time does not advance.
     pub fn handle(&mut self, now: Moment, input: Input) -> Output {
         self.now = self.now.max(now);
         if self.has_left {
@@ -139,13 +140,13 @@ impl Engine {
         }
     }
 
-    /// Who we are.
+    /// Returns this process's identity.
     #[must_use]
     pub fn me(&self) -> Peer {
         self.me.peer
     }
 
-    /// All peers, dead ones included, by address. We are not among them.
+    /// Returns all peers, including dead ones but not this process, ordered by address.
     pub fn peers(&self) -> impl Iterator<Item = PeerStatus> {
         self.peers.iter().map(|row| {
             let peer = row.identity.peer;
@@ -154,19 +155,18 @@ impl Engine {
         })
     }
 
-    /// The latest word of each node on each topic, our own included, by node and topic.
+    /// Returns every node's latest item per topic, including this node's, ordered by node and topic.
     pub fn items(&self) -> impl Iterator<Item = Item> {
         self.items.iter()
     }
 
-    /// The latest word of one node on one topic.
+    /// Returns a node's latest item on a topic.
     #[must_use]
     pub fn item(&self, origin: NodeId, topic: u8) -> Option<Item> {
         let key = (origin, topic);
         self.items.get(key).map(|entry| entry.item(key))
     }
 
-    /// What was counted so far.
     #[must_use]
     pub fn counters(&self) -> &Counters {
         &self.counters
@@ -214,8 +214,8 @@ impl Engine {
         }
     }
 
-    /// A process that was frozen has missed the packets that would have refuted its suspicions: no timer
-    /// counts the time during which it could not have heard anything.
+    /// Delays all timers by the length of a freeze. A frozen process could not receive the packets that refute its
+    /// suspicions, so that time must not count toward any timeout.
     fn notice_freeze(&mut self) {
         let late = self.timers.first().map_or(Duration::ZERO, |due| self.now.since(due));
         if late > FREEZE {
@@ -245,7 +245,8 @@ impl Engine {
         match known {
             Some((peer, heard)) => {
                 self.send(peer, payload);
-                // Another process may be there by now: then it answers this, and the next question.
+                // Another process may have taken over the address. A new handshake finds it, so that the next request
+                // reaches it.
                 if self.now.since(heard) > Duration::from_secs(1) {
                     self.ask(to);
                 }
@@ -275,7 +276,7 @@ impl Engine {
         }
     }
 
-    /// Sends a payload to a process, as soon as it has shown that it is alive.
+    /// Sends a payload to a process, queuing it until the handshake completes if there is no session.
     fn send(&mut self, to: Peer, payload: Vec<u8>) {
         if self.sessions.of(to.node, to.boot).is_some() {
             self.transmit(to.addr, Some(to.boot), &payload);
@@ -298,7 +299,7 @@ impl Engine {
         self.sends.push(Send { to, bytes: packet.into(), via });
     }
 
-    /// A fifth more or less, so that nodes which started together do not speak together for ever.
+    /// Applies ±20 % jitter, so that nodes that started together do not stay synchronized.
     fn jitter(&mut self, span: Duration) -> Duration {
         span * self.rng.random_range(80..=120) / 100
     }

@@ -7,175 +7,161 @@ use e2d_core::id::{BootId, NodeId};
 use e2d_core::time::Moment;
 use std::net::SocketAddr;
 
-/// One thing that happens to an engine.
+/// One input to the engine.
 #[derive(Clone)]
 pub enum Input {
-    /// Time has passed. Due at [`Output::wake_at`]; harmless at any other moment.
+    /// Fires due timers. Send this at [`Output::wake_at`]; it is harmless at any other time.
     Tick,
     /// A datagram arrived.
     Datagram {
-        /// Where it says it comes from. Nothing but hints rests on it.
+        /// The source address. It is unauthenticated, and used only as a hint.
         from: SocketAddr,
-        /// All of it, or a byte more than the longest if it was longer.
+        /// The whole datagram. An oversized one may be truncated to one byte over the limit.
         bytes: Bytes,
     },
-    /// A frame arrived by TCP.
+    /// A frame arrived over TCP.
     Stream {
-        /// The frame without its length.
+        /// The frame without its length prefix.
         bytes: Bytes,
     },
-    /// From now on these addresses are asked until each is a live peer, for ever. Replaces the former. At
-    /// most 256; our own may be among them.
+    /// Replaces the seed addresses. Each is retried indefinitely until it is a live peer. At most 256 are used, and
+    /// this node's own address may be among them.
     Seeds(Vec<SocketAddr>),
-    /// This node's word on a topic, in place of its former word on it.
+    /// Publishes this node's item on a topic, replacing the previous one.
     Publish {
-        /// At most [`crate::MAX_TOPICS`] different ones.
+        /// A node can use at most [`crate::MAX_TOPICS`] different topics.
         topic: u8,
         /// At most [`crate::MAX_ITEM_BYTES`].
         body: Bytes,
     },
-    /// Puts a question to whoever is at an address, a live peer or not. May be lost: ask again.
+    /// Sends a request to the process at an address, which need not be a live peer. It may be lost, so the caller must
+    /// retry.
     Ask {
-        /// Where to.
         to: SocketAddr,
-        /// Comes back in the answer.
+        /// The request ID, which the response echoes.
         id: u64,
         /// At most [`crate::MAX_ITEM_BYTES`].
         body: Bytes,
     },
-    /// Answers a question. May be lost: answer again when asked again.
+    /// Sends a response. It may be lost, so the caller must respond again to a repeated request.
     Answer {
-        /// Who asked.
+        /// The requester.
         to: Peer,
-        /// Under which number.
+        /// The request ID.
         id: u64,
         /// At most [`crate::MAX_ITEM_BYTES`].
         body: Bytes,
     },
-    /// Seals and opens with these keys from now on.
+    /// Replaces the keyring.
     Keys(Keyring),
-    /// Tells the peers that we go. The engine is silent and deaf afterwards.
+    /// Announces that this node is leaving. The engine then sends and receives nothing.
     Leave,
 }
 
-/// What the caller has to do, in order, and when to come back.
+/// The result of one input: packets to send in order, events, and the time of the next tick.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Output {
     /// Packets to send. Losing one is safe.
     pub sends: Vec<Send>,
-    /// What happened.
     pub events: Vec<Event>,
     /// When the next [`Input::Tick`] is due; none after [`Input::Leave`].
     pub wake_at: Option<Moment>,
 }
 
-/// One packet.
+/// An outgoing packet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Send {
-    /// To which address.
     pub to: SocketAddr,
-    /// Sealed.
+    /// The encrypted packet.
     pub bytes: Bytes,
-    /// By which transport.
     pub via: Via,
 }
 
-/// How a packet travels. Both transports use the same port.
+/// The transport of a packet. Both use the same port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Via {
     /// UDP.
     Datagram,
-    /// TCP: too long for a datagram.
+    /// TCP, for packets that are too large for a datagram.
     Stream,
 }
 
-/// Something that the caller may want to know. Each is also visible in the engine's state, so that a
-/// caller may lose events and look instead.
+/// A notification for the caller. Changes to peers and items are also visible in the engine's state, so a caller may
+/// drop those events and poll instead.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// A peer is alive, or again alive.
+    /// A peer joined or recovered.
     Up(Peer),
-    /// A peer is held dead: by its own word, or because it was silent and did not refute.
+    /// A peer is down: it left, or did not refute a suspicion in time.
     Down(Peer),
-    /// Another process is at a peer's address: restarted if the node is the same, else a successor. If
-    /// it is alive, [`Event::Up`] follows.
+    /// A new process has taken over a peer's address. It is a restart if the node ID is the same, and a replacement
+    /// otherwise. [`Event::Up`] follows if the new process is alive.
     Replaced {
-        /// Gone for good.
+        /// The previous process, which is permanently gone.
         old: Peer,
-        /// There now.
         new: Peer,
     },
-    /// Two processes of one node were both heard after both had been up: a cloned machine. One of them
-    /// may be ourselves.
+    /// Two processes with the same node ID are running at the same time, which indicates a cloned machine. One of them
+    /// may be this process.
     Cloned {
-        /// The one known longer.
+        /// The process that has been known longer.
         one: Peer,
-        /// The other.
         other: Peer,
     },
-    /// A node said something new about itself; or what was hearsay is now confirmed by the node.
+    /// A node published a new item, or itself confirmed an item that had only been relayed.
     Item {
-        /// Who.
+        /// The publishing node.
         origin: NodeId,
-        /// In which run of its process.
+        /// The publishing process.
         boot: BootId,
-        /// About what.
         topic: u8,
-        /// Its how manieth word.
+        /// The item's sequence number within that process.
         counter: u64,
-        /// What.
         body: Bytes,
-        /// Whether the origin itself told us.
+        /// Whether the item came from its origin rather than through another peer.
         direct: bool,
     },
-    /// Nothing that this process said counts any more: it was superseded or is long gone.
+    /// All items of a process were dropped, because it was superseded or has been down for too long.
     ItemsEnded {
-        /// Whose.
         origin: NodeId,
-        /// Which process.
         boot: BootId,
     },
-    /// A peer asks.
+    /// A request from a peer.
     Question {
-        /// Who, with a packet that cannot be older than our own process.
+        /// The requester. The packet cannot be a replay from before this process started.
         from: Peer,
-        /// Goes back with the answer.
+        /// The request ID, to be echoed in the response.
         id: u64,
-        /// What.
         body: Bytes,
     },
-    /// A peer answers.
+    /// A response from a peer.
     Answer {
-        /// Who.
         from: Peer,
-        /// Which question. Whether it was asked is for the caller to check.
+        /// The request ID. The caller must check that it sent this request.
         id: u64,
-        /// What.
         body: Bytes,
     },
-    /// An input was not carried out.
+    /// An input was rejected.
     Refused(Refusal),
 }
 
-/// Why an input was not carried out. Nothing was changed.
+/// Why an input was rejected. Nothing was changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The body is longer than [`crate::MAX_ITEM_BYTES`].
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong {
-        /// Its length.
         bytes: usize,
     },
-    /// [`crate::MAX_TOPICS`] topics are in use.
+    /// [`crate::MAX_TOPICS`] topics are already in use.
     #[error("cannot add topic {topic}: the limit is 8 topics")]
     TooManyTopics {
-        /// The one too many.
         topic: u8,
     },
-    /// The new keyring cannot seal: the old one stays.
+    /// The new keyring cannot encrypt. The old one remains in use.
     #[error("invalid gossip keys")]
     Keys,
-    /// The engine has left.
+    /// The engine has left the cluster.
     #[error("this node has left gossip")]
     Left,
 }

@@ -17,7 +17,7 @@ impl Default for Fnv {
 }
 
 impl Fnv {
-    /// A hash of its own for each seed.
+    /// Creates a hasher whose output depends on `seed`.
     pub(crate) fn seeded(seed: u64) -> Self {
         Self(BASIS ^ seed)
     }

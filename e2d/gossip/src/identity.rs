@@ -12,11 +12,11 @@ use std::net::SocketAddr;
 /// One process of one node, at the address where it listens for UDP and TCP.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Peer {
-    /// The data directory that it runs on.
+    /// The node ID, which identifies its data directory.
     pub node: NodeId,
-    /// This run of the process.
+    /// Identifies this run of the process.
     pub boot: BootId,
-    /// Where it says it can be reached.
+    /// The advertised address.
     pub addr: SocketAddr,
 }
 
@@ -26,7 +26,7 @@ impl fmt::Display for Peer {
     }
 }
 
-/// A peer under one bump: what foca calls an identity.
+/// A peer and its bump (generation number), which together form a foca identity.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Identity {
     pub(crate) peer: Peer,
@@ -34,13 +34,13 @@ pub(crate) struct Identity {
 }
 
 impl Identity {
-    /// Whether both are the same process, under whatever bump.
+    /// Returns whether both identities are the same process, ignoring the bump.
     pub(crate) fn is_same_process(&self, other: &Self) -> bool {
         self.peer == other.peer
     }
 
-    /// Whether this identity displaces `other` at the same address. The tie-break between equal bumps
-    /// is arbitrary, but the same for all.
+    /// Returns whether this identity supersedes `other` at the same address. The tie-break between equal bumps is
+    /// arbitrary, but the same on every node.
     pub(crate) fn displaces(&self, other: &Self) -> bool {
         (self.bump, self.peer.boot, self.peer.node) > (other.bump, other.peer.boot, other.peer.node)
     }

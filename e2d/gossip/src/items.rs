@@ -1,10 +1,10 @@
 //! Stores each node's latest published item per topic.
 //!
-//! Only the origin node creates an item, and a per-process counter orders its items. Processes of one node are
-//! ordered by (bump, boot). A new process picks a bump above any that its peers remember, so it wins without a clock
-//! or durable state. The highest pair seen is the node's *reign*. Items from older processes are rejected, and a new
-//! reign drops the previous one's items on all topics. Stores that receive the same items therefore converge in any
-//! delivery order.
+//! Only the origin node creates an item, and a per-process counter orders its items. Processes of one node are ordered
+//! by (bump, boot), where the bump is a generation number. A new process picks a bump above any that its peers
+//! remember, so it wins without a clock or durable state. The highest pair seen is the node's *current process*. Items
+//! from older processes are rejected, and a new current process drops the previous one's items on all topics. Stores
+//! that receive the same items therefore converge in any delivery order.
 //!
 //! Limits: [`MAX_ORIGINS`] nodes, [`MAX_TOPICS`] topics per node, [`MAX_ITEM_BYTES`] per body and [`MAX_STORE_BYTES`]
 //! in total. Items expire when no peer has seen their node alive for [`GONE_FOR`]. That age is sent with the item, so
@@ -20,35 +20,35 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// The most nodes whose items are kept.
+/// The maximum number of nodes whose items are stored.
 pub const MAX_ORIGINS: usize = 2048;
-/// The most topics of one node.
+/// The maximum number of topics per node.
 pub const MAX_TOPICS: usize = 8;
-/// The longest body of an item, a question or an answer.
+/// The maximum body size of an item, request or response.
 pub const MAX_ITEM_BYTES: usize = 64 * 1024;
-/// The most bytes of all bodies together.
+/// The maximum total size of all item bodies.
 pub(crate) const MAX_STORE_BYTES: usize = 16 * 1024 * 1024;
-/// How long the word of a node that is gone is kept.
+/// How long a dead node's items are kept.
 pub(crate) const GONE_FOR: Duration = Duration::from_mins(10);
 
-/// One node's word on one topic.
+/// A value that one node published on one topic.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Item {
-    /// Who said it.
+    /// The publishing node.
     pub origin: NodeId,
-    /// In which run of its process.
+    /// The publishing process.
     pub boot: BootId,
-    /// About what. The caller gives topics their meaning.
+    /// The caller defines what each topic means.
     pub topic: u8,
-    /// Rises with each word of that process.
+    /// Increases with each item that the process publishes.
     pub counter: u64,
-    /// What was said, untouched.
+    /// The opaque payload.
     pub body: Bytes,
-    /// Whether it came from the origin itself: then it is a fact, else hearsay of a trusted peer.
+    /// Whether the item came from its origin, rather than being relayed by a trusted peer.
     pub direct: bool,
 }
 
-/// Where an item stands among those of the same node and topic.
+/// Orders the items of one node and topic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Version {
     pub(crate) bump: u32,
@@ -57,7 +57,7 @@ pub(crate) struct Version {
 }
 
 impl Version {
-    /// Whether this one is the later word.
+    /// Returns whether this version is newer than `other`.
     pub(crate) fn supersedes(&self, other: &Self) -> bool {
         if self.boot == other.boot {
             (self.counter, self.bump) > (other.counter, other.bump)
@@ -67,10 +67,10 @@ impl Version {
     }
 }
 
-/// Names one item's place.
+/// An item's origin node and topic.
 pub(crate) type Key = (NodeId, u8);
 
-/// One item without its body.
+/// An item's key and version, without its body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Head {
     pub(crate) origin: NodeId,
@@ -86,30 +86,31 @@ pub(crate) struct Entry {
 }
 
 struct Origin {
-    /// The process whose word counts, and the highest bump it was heard under.
+    /// With `boot`, identifies the node's current process. This is the highest bump seen for it.
     bump: u32,
     boot: BootId,
-    /// When its words are dropped; none while it is alive.
+    /// When the node's items expire. `None` while the node is alive.
     drop_at: Option<Moment>,
     topics: BTreeMap<u8, Entry>,
 }
 
-/// What became of an item that was heard.
+/// The result of merging a received item.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Heard {
-    /// Taken. `says_more`: it is news to the caller; `ended`: the process whose word it ended.
+    /// The item was stored. `says_more` is set if the caller should get an event. `ended` is the previous process, if
+    /// its items were dropped.
     Taken { says_more: bool, ended: Option<BootId> },
-    /// The same is known already.
+    /// The same version is already stored.
     Known,
-    /// Late news of the reigning process.
+    /// A newer item of the same process is already stored.
     Late,
-    /// From a process that does not reign; it would have to exceed this bump.
+    /// The item is from a superseded process, which would have to exceed this bump.
     Deposed(u32),
-    /// A table is full, or its node has been gone for too long.
+    /// A limit is reached, or the item's node has been down for too long.
     Refused,
 }
 
-/// All items, the own ones included.
+/// The items of all nodes, including this one.
 #[derive(Default)]
 pub(crate) struct Items {
     origins: BTreeMap<NodeId, Origin>,
@@ -118,7 +119,7 @@ pub(crate) struct Items {
 }
 
 impl Items {
-    /// Takes note of an item. `gone_for` is how long the teller has not had its node alive.
+    /// Merges a received item. `gone_for` is how long the sender has considered its origin down.
     pub(crate) fn hear(&mut self, head: Head, body: &[u8], direct: bool, gone_for: Duration, now: Moment) -> Heard {
         let Version { bump, boot, counter } = head.version;
         let origin = self.origins.get(&head.origin);
@@ -162,7 +163,8 @@ impl Items {
         }
     }
 
-    /// Whether a body of `len` bytes has room; `ends_others` when the origin's other words go first.
+    /// Returns whether a body of `len` bytes fits within the limits. Set `ends_others` if the origin's other items will
+    /// be dropped first.
     fn has_room(&self, head: &Head, len: usize, ends_others: bool) -> bool {
         let topics = self.origins.get(&head.origin).map(|origin| &origin.topics);
         let replaced = |(topic, _): &(&u8, &Entry)| ends_others || **topic == head.topic;
@@ -171,7 +173,7 @@ impl Items {
         len <= MAX_ITEM_BYTES && kept < MAX_TOPICS && self.bytes - freed + len <= MAX_STORE_BYTES
     }
 
-    /// Whether this would be news.
+    /// Returns whether an item with this head would be newer than the stored one.
     pub(crate) fn would_take(&self, head: &Head) -> bool {
         let Some(origin) = self.origins.get(&head.origin) else { return true };
         let Version { bump, boot, .. } = head.version;
@@ -182,18 +184,18 @@ impl Items {
         }
     }
 
-    /// Whether `origin` may publish under `topic`.
+    /// Returns whether `origin` may publish on `topic` without exceeding the topic limit.
     pub(crate) fn has_topic_for(&self, origin: NodeId, topic: u8) -> bool {
         let topics = self.origins.get(&origin).map(|origin| &origin.topics);
         topics.is_none_or(|topics| topics.contains_key(&topic) || topics.len() < MAX_TOPICS)
     }
 
-    /// Our own word. It is kept even when the store is full: the bound is for what others say.
+    /// Stores an item of this node. The store's size limit applies only to other nodes' items.
     pub(crate) fn say(&mut self, head: Head, body: Bytes) {
         self.put(head, body, true, None);
     }
 
-    /// Puts our own words under a higher bump, so that they supersede those of an earlier process.
+    /// Raises the bump of this node's items so that they supersede those of an earlier process. Returns their keys.
     pub(crate) fn renew(&mut self, own: NodeId, bump: u32) -> Vec<Key> {
         let Some(origin) = self.origins.get_mut(&own) else { return Vec::new() };
         origin.bump = origin.bump.max(bump);
@@ -205,8 +207,8 @@ impl Items {
         origin.topics.keys().map(|topic| (own, *topic)).collect()
     }
 
-    /// Learns by membership which process of `node` lives: the words of earlier ones end at once, even
-    /// before it speaks. Gives the process whose words ended.
+    /// Records the process of `node` that SWIM reports as alive. An earlier process's items are dropped immediately,
+    /// even before the new one publishes any. Returns the process whose items were dropped.
     pub(crate) fn crown(&mut self, node: NodeId, bump: u32, boot: BootId) -> Option<BootId> {
         let Some(origin) = self.origins.get_mut(&node) else {
             if self.origins.len() < MAX_ORIGINS {
@@ -226,20 +228,21 @@ impl Items {
         self.drop_words(node).then_some(ended)
     }
 
-    /// The bump that `boot` must exceed before its word counts for `node`; none when it reigns or nobody does.
+    /// Returns the bump that process `boot` must exceed for its items to be accepted. `None` if no other process of the
+    /// node outranks it.
     pub(crate) fn must_exceed(&self, node: NodeId, bump: u32, boot: BootId) -> Option<u32> {
         let origin = self.origins.get(&node)?;
         (origin.boot != boot && (origin.bump, origin.boot) > (bump, boot)).then_some(origin.bump)
     }
 
-    /// Nobody has the node alive any more: its words age from now on.
+    /// Starts the expiry of a node's items, because none of its processes is alive.
     pub(crate) fn bury(&mut self, node: NodeId, now: Moment) {
         if let Some(origin) = self.origins.get_mut(&node) {
             origin.drop_at = origin.drop_at.or(Some(now + GONE_FOR));
         }
     }
 
-    /// Drops the words of nodes long gone, and names their processes.
+    /// Drops expired items, and returns the processes that had published them.
     pub(crate) fn expire(&mut self, now: Moment) -> Vec<(NodeId, BootId)> {
         let is_over = |origin: &Origin| origin.drop_at.is_some_and(|at| at <= now);
         let over: Vec<_> = self.origins.iter().filter(|(_, o)| is_over(o)).map(|(node, o)| (*node, o.boot)).collect();
@@ -251,7 +254,7 @@ impl Items {
         ended
     }
 
-    /// False when there were none.
+    /// Drops all items of a node, and returns whether there were any.
     fn drop_words(&mut self, node: NodeId) -> bool {
         let Some(origin) = self.origins.get_mut(&node) else { return false };
         let words = std::mem::take(&mut origin.topics);
@@ -266,7 +269,7 @@ impl Items {
         self.origins.get(&origin)?.topics.get(&topic)
     }
 
-    /// For how long nobody has had the node alive.
+    /// Returns how long the node has been considered down.
     pub(crate) fn gone_for(&self, node: NodeId, now: Moment) -> Duration {
         let drop_at = self.origins.get(&node).and_then(|origin| origin.drop_at);
         drop_at.map_or(Duration::ZERO, |at| GONE_FOR.saturating_sub(at.since(now)))
@@ -276,7 +279,7 @@ impl Items {
         &self.sums
     }
 
-    /// All heads in order, of the buckets in `mask`.
+    /// Returns the heads of all items in the buckets selected by `mask`, in key order.
     pub(crate) fn heads(&self, mask: u64) -> impl Iterator<Item = Head> {
         self.origins
             .iter()
@@ -285,7 +288,7 @@ impl Items {
             .map(|(origin, topic, version)| Head { origin, topic, version })
     }
 
-    /// All items in order.
+    /// Returns all items in key order.
     pub(crate) fn iter(&self) -> impl Iterator<Item = Item> {
         self.origins
             .iter()

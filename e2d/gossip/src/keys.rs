@@ -11,7 +11,6 @@ use e2d_core::id::{BootId, NodeId};
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// The fewest bytes of a master secret.
 const MIN_SECRET_BYTES: usize = 32;
 
 const SALT: &[u8] = b"e2d gossip";
@@ -19,28 +18,27 @@ const LABEL_ID: &[u8] = b"e2d gossip key id 1";
 const LABEL_PACKETS: &[u8] = b"e2d gossip packets 1";
 const LABEL_OWNER: &[u8] = b"e2d lineage owner 1";
 
-/// Known to everybody: it hides nothing, and only lets keyless nodes share the sealed code path.
+/// A publicly known secret. It protects nothing, and only lets nodes without a key use the same encryption code path.
 const PUBLIC_SECRET: &[u8; MIN_SECRET_BYTES] = b"e2d runs without a key: insecure";
 
-/// Why a key could not be made. Nothing was changed.
+/// A failure to create a key.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum KeyError {
-    /// A short secret could be guessed.
+    /// The secret is short enough to be guessed.
     #[error("gossip secret has {len} bytes, expected at least 32")]
     TooShort {
-        /// Bytes given.
         len: usize,
     },
-    /// The cryptographic library refused.
+    /// The cryptographic library returned an error.
     #[error("cannot derive the gossip key")]
     Derivation,
 }
 
-/// The bytes that a key file holds, or that were derived from the CA key: at least 32.
+/// The secret that all gossip keys are derived from: at least 32 bytes, read from a key file or derived from the CA
+/// key.
 pub struct MasterSecret(Zeroizing<Vec<u8>>);
 
 impl MasterSecret {
-    /// Takes the bytes over.
     pub fn new(bytes: Zeroizing<Vec<u8>>) -> Result<Self, KeyError> {
         match bytes.len() {
             len if len < MIN_SECRET_BYTES => Err(KeyError::TooShort { len }),
@@ -49,29 +47,29 @@ impl MasterSecret {
     }
 }
 
-/// Names a key in clear, in the header of each packet.
+/// A key's public ID, sent in plaintext in each packet header.
 pub(crate) type KeyId = [u8; 4];
 
-/// Which key of the ring made a mark.
+/// Which key of the keyring verified a MAC.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeyFit {
-    /// The key in use.
+    /// The primary key.
     Newest,
-    /// The key that is being rotated out, or not yet in use: rewrite the mark.
+    /// The secondary key, which is being rotated out or is not in use yet. The MAC should be rewritten.
     Other,
 }
 
 struct Key {
     id: KeyId,
-    /// From which each sending process has its own key.
+    /// The pseudorandom key from which each sending process derives its own packet key.
     packets: Prk,
     owner: hmac::Key,
 }
 
-/// One or two keys: the first seals, both open. Cheap to clone; changed in a running engine by
-/// `Input::Keys`.
+/// One or two keys: the first encrypts, and both decrypt. Cheap to clone. `Input::Keys` replaces it in a running
+/// engine.
 ///
-/// A rotation that nobody notices takes three rounds over all nodes: (old, new), (new, old), (new).
+/// A rotation without disruption takes three rounds over all nodes: (old, new), (new, old), (new).
 #[derive(Clone)]
 pub struct Keyring {
     keys: Arc<[Key]>,
@@ -79,25 +77,25 @@ pub struct Keyring {
 }
 
 impl Keyring {
-    /// A ring that seals with `first` and opens with both.
+    /// Creates a keyring that encrypts with `first` and decrypts with either key.
     pub fn new(first: &MasterSecret, second: Option<&MasterSecret>) -> Result<Self, KeyError> {
         let keys = [Some(first), second].into_iter().flatten().map(|secret| Key::derive(&secret.0));
         Ok(Self { keys: keys.collect::<Result<_, _>>()?, is_public: false })
     }
 
-    /// The ring of nodes that run without a key. Anybody can open and forge their packets: whoever
-    /// uses it listens on loopback only, or was told to be insecure.
+    /// Creates the keyring for nodes without a key. Anyone can read and forge their packets, so the caller must listen
+    /// only on loopback, unless configured to be insecure.
     pub fn insecure() -> Result<Self, KeyError> {
         Ok(Self { keys: [Key::derive(PUBLIC_SECRET)?].into(), is_public: true })
     }
 
-    /// Whether this is the ring of [`Keyring::insecure`].
+    /// Returns whether this keyring came from [`Keyring::insecure`].
     #[must_use]
     pub fn is_insecure(&self) -> bool {
         self.is_public
     }
 
-    /// Marks `bytes` as ours: HMAC-SHA256 (RFC 2104) under the newest key.
+    /// Computes the owner MAC of `bytes`: HMAC-SHA256 (RFC 2104) with the primary key.
     #[must_use]
     pub fn owner_mac(&self, bytes: &[u8]) -> [u8; 32] {
         let mut mac = [0; 32];
@@ -107,7 +105,7 @@ impl Keyring {
         mac
     }
 
-    /// Whether a key of this ring made `mac` over `bytes`, and which. Takes constant time per key.
+    /// Returns which key, if any, produced `mac` for `bytes`. Takes constant time per key.
     #[must_use]
     pub fn verify_owner(&self, bytes: &[u8], mac: &[u8; 32]) -> Option<KeyFit> {
         let fits = |key: &Key| hmac::verify(&key.owner, bytes, mac).is_ok();
@@ -117,19 +115,18 @@ impl Keyring {
         }
     }
 
-    /// The key with which the process (`node`, `boot`) seals, and its id.
+    /// Returns the key ID and the encryption key of the process (`node`, `boot`).
     pub(crate) fn sealing_key(&self, node: NodeId, boot: BootId) -> Option<(KeyId, LessSafeKey)> {
         let key = self.keys.first()?;
         Some((key.id, key.packet_key(node, boot)?))
     }
 
-    /// The keys with which a packet of (`node`, `boot`) under `id` may have been sealed. More than one
-    /// only if two ids collide.
+    /// Returns the candidate decryption keys for a packet from (`node`, `boot`) with this key ID. There are two only if
+    /// the IDs collide.
     pub(crate) fn opening_keys(&self, id: KeyId, node: NodeId, boot: BootId) -> impl Iterator<Item = LessSafeKey> {
         self.keys.iter().filter(move |key| key.id == id).filter_map(move |key| key.packet_key(node, boot))
     }
 
-    /// Whether any key has this id.
     pub(crate) fn knows(&self, id: KeyId) -> bool {
         self.keys.iter().any(|key| key.id == id)
     }
@@ -154,7 +151,7 @@ impl Key {
     }
 }
 
-/// A length of derived bytes.
+/// An HKDF output length, in bytes.
 struct Bytes(usize);
 
 impl KeyType for Bytes {
@@ -189,7 +186,8 @@ mod tests {
         assert_eq!(Keyring::new(&secret(2), None).unwrap().verify_owner(b"lineage", &mark), None);
     }
 
-    /// Marks are kept in the store and ids are on the wire: neither may ever change for a given secret.
+    /// MACs are kept in the backup store and key IDs are sent on the wire, so neither may ever change for a given
+    /// secret.
     #[test]
     fn derivations_are_those_of_version_1() {
         let ring = Keyring::new(&secret(1), None).unwrap();

@@ -43,12 +43,12 @@ pub use places::{Place, Places};
 pub use settings::{Settings, SettingsError, Timing};
 pub use shell::{AskError, Gossip, Incoming, PublishError, ShellCounters, ShellSettings, StartError, View};
 
-/// For hostile bytes alone.
+/// Entry points for fuzz targets only.
 #[doc(hidden)]
 pub mod fuzz {
     use crate::wire::Message;
 
-    /// Reads what a packet holds, and writes it again; `None` if it cannot be read.
+    /// Decodes a packet's payload and encodes it again. Returns `None` if it is invalid.
     #[must_use]
     pub fn payload(bytes: &[u8]) -> Option<Vec<u8>> {
         Message::decode(bytes).ok().map(|message| message.encode())

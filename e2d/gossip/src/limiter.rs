@@ -8,17 +8,18 @@ use e2d_core::time::Moment;
 use std::hash::{Hash, Hasher as _};
 use std::time::Duration;
 
-/// Tokens per bucket, and tokens that come back per second.
+/// The capacity of each token bucket.
 const BURST: u32 = 20;
 const REFILL: Duration = Duration::from_millis(50);
 const SLOTS: usize = 512;
 
-/// One bucket: the moment at which it will be full again. That of an empty one lies a burst ahead.
+/// A token bucket, stored as the time at which it will be full again. For an empty bucket, that is `burst` refill
+/// intervals ahead.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Bucket(Moment);
 
 impl Bucket {
-    /// Takes a token, if there is one. `burst` are there at first, and one comes back per `refill`.
+    /// Takes a token if one is available. The bucket starts with `burst` tokens and regains one per `refill`.
     pub(crate) fn take(&mut self, now: Moment, burst: u32, refill: Duration) -> bool {
         let full_at = self.0.max(now);
         let has_token = full_at.since(now) <= refill * (burst - 1);
@@ -29,7 +30,7 @@ impl Bucket {
     }
 }
 
-/// Buckets by whom they are for.
+/// A fixed set of token buckets, selected by a hash of the recipient.
 pub(crate) struct Limiter {
     buckets: Vec<Bucket>,
     seed: u64,
@@ -40,7 +41,7 @@ impl Limiter {
         Self { buckets: vec![Bucket::default(); SLOTS], seed }
     }
 
-    /// Whether `whom` may have one more packet now.
+    /// Returns whether one more packet may be sent to this recipient now.
     pub(crate) fn allow(&mut self, now: Moment, whom: impl Hash) -> bool {
         let mut hasher = Fnv::seeded(self.seed);
         whom.hash(&mut hasher);

@@ -13,16 +13,14 @@ use crate::keys::{KeyError, KeyId, Keyring};
 use aws_lc_rs::aead::{Aad, LessSafeKey, Nonce};
 use e2d_core::id::{BootId, NodeId};
 
-/// The longest datagram: fits the smallest path MTU of IPv6 (1280, RFC 8200) with its headers.
+/// The maximum datagram size. With IP and UDP headers, it fits the minimum IPv6 MTU of 1280 (RFC 8200).
 pub const MAX_DATAGRAM_BYTES: usize = 1200;
 
-/// The longest frame of a stream: a body of 64 KiB and its wrapping.
+/// The maximum TCP frame size: a 64 KiB body plus overhead.
 pub const MAX_FRAME_BYTES: usize = 66 * 1024;
 
-/// The longest payload that fits a datagram.
 pub(crate) const MAX_DATAGRAM_PAYLOAD: usize = MAX_DATAGRAM_BYTES - OVERHEAD;
 
-/// The longest payload that fits a frame.
 pub(crate) const MAX_FRAME_PAYLOAD: usize = MAX_FRAME_BYTES - OVERHEAD;
 
 const VERSION: u8 = 1;
@@ -30,19 +28,19 @@ const HEADER_LEN: usize = 37;
 const TAG_LEN: usize = 16;
 const OVERHEAD: usize = HEADER_LEN + TAG_LEN;
 
-/// The part in clear. Nothing in it is believed before the packet has opened.
+/// The plaintext header. It must not be trusted until the packet has been authenticated.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Header {
     pub(crate) key: KeyId,
     pub(crate) node: NodeId,
     pub(crate) boot: BootId,
-    /// The process that the packet is meant for; none for a greeting of a stranger.
+    /// The receiving process. `None` in a hello, whose receiver is not known yet.
     pub(crate) to: Option<BootId>,
     pub(crate) counter: u64,
 }
 
 impl Header {
-    /// Reads the header of a packet that may have up to `limit` bytes.
+    /// Parses the header, and rejects a packet longer than `limit` bytes.
     pub(crate) fn parse(packet: &[u8], limit: usize) -> Result<Self, Rejection> {
         match packet.first() {
             _ if packet.len() > limit => return Err(Rejection::Oversized),
@@ -82,7 +80,7 @@ impl Header {
     }
 }
 
-/// The payload of a packet; an error when no key of the ring opens it.
+/// Authenticates and decrypts a packet, and returns its payload.
 pub(crate) fn open(ring: &Keyring, header: &Header, packet: &[u8]) -> Result<Vec<u8>, Rejection> {
     if !ring.knows(header.key) {
         return Err(Rejection::UnknownKey);
@@ -100,7 +98,7 @@ pub(crate) fn open(ring: &Keyring, header: &Header, packet: &[u8]) -> Result<Vec
     Err(Rejection::Forged)
 }
 
-/// Seals what one process sends.
+/// Encrypts the packets of one sending process.
 pub(crate) struct Sealer {
     id: KeyId,
     key: LessSafeKey,
@@ -115,13 +113,14 @@ impl Sealer {
         Ok(Self { id, key, node, boot, counter: 0 })
     }
 
-    /// Seals with the ring's first key from now on. The counter goes on.
+    /// Switches to the keyring's first key. The counter is not reset.
     pub(crate) fn rekey(&mut self, ring: &Keyring) -> Result<(), KeyError> {
         (self.id, self.key) = ring.sealing_key(self.node, self.boot).ok_or(KeyError::Derivation)?;
         Ok(())
     }
 
-    /// A packet for the process `to`, or for whoever is there. None once 2^64 packets were sent.
+    /// Encrypts a payload for the process `to`, or for any receiver if that is `None`. Returns `None` after 2^64
+    /// packets.
     pub(crate) fn seal(&mut self, to: Option<BootId>, payload: &[u8]) -> Option<Vec<u8>> {
         self.counter = self.counter.checked_add(1)?;
         let header = Header { key: self.id, node: self.node, boot: self.boot, to, counter: self.counter };

@@ -8,29 +8,26 @@ use std::collections::BTreeMap;
 use std::hash::Hasher as _;
 use std::net::{IpAddr, SocketAddr};
 
-/// What gossip holds of a peer. None of it is proof of anything (S12).
+/// A peer's SWIM state. Alone, it is no proof that the peer has failed or is healthy (S12).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum State {
-    /// It answers, or somebody says so.
+    /// It responds to this node, or another node reports that it does.
     Alive,
-    /// It did not answer somebody's probe, and has not refuted yet.
+    /// It missed a probe and has not refuted the suspicion yet.
     Suspect,
-    /// It left, or did not refute in time.
+    /// It left, or did not refute a suspicion in time.
     Down,
 }
 
-/// One peer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// Who.
     pub peer: Peer,
-    /// Dead or alive, as far as the cluster says.
     pub state: State,
-    /// Since when it is in that state.
+    /// When the peer entered this state.
     pub since: Moment,
-    /// When it last sent *us* a packet that is authentic and cannot be a replay; none if never. Among up to
-    /// nine nodes that is every second or so; in large clusters it takes as long as it takes until one
-    /// happens to probe the other: whoever needs to know sooner asks a question.
+    /// When this node last received an authentic, non-replayed packet from the peer, if ever. With up to nine nodes,
+    /// that happens about every second. In larger clusters it happens only when one probes the other; send a request to
+    /// find out sooner.
     pub last_heard: Option<Moment>,
 }
 
@@ -77,7 +74,7 @@ impl Peers {
         self.rows.get(&addr)
     }
 
-    /// Writes a row. `since` stays when the same process stays in its state. Gives the former row.
+    /// Inserts or replaces a row, and returns the previous one. `since` is kept if the process and state are unchanged.
     pub(crate) fn set(&mut self, identity: Identity, state: State, now: Moment) -> Option<Row> {
         let addr = identity.peer.addr;
         let unchanged = |row: &&Row| row.state == state && row.identity.is_same_process(&identity);
@@ -93,7 +90,7 @@ impl Peers {
         self.live_sum ^= self.rows.remove(&addr).as_ref().map_or(0, Row::sum);
     }
 
-    /// Sums up who is alive, `me` included: two nodes with the same sum need not compare.
+    /// Returns a hash of all live members, including `me`. Nodes with equal hashes need not exchange member lists.
     pub(crate) fn live_sum(&self, me: Identity) -> u64 {
         self.live_sum ^ sum(&me)
     }
@@ -106,7 +103,7 @@ impl Peers {
         self.rows.values().filter(|row| row.is_live())
     }
 
-    /// Whether any process of the node is alive.
+    /// Returns whether any process of the node is alive.
     pub(crate) fn has_live(&self, node: NodeId) -> bool {
         self.live().any(|row| row.identity.peer.node == node)
     }

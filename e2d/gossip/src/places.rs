@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
-/// Counts open connections per address; of IPv6, per network, since one machine has a whole one (RFC 4291).
+/// Counts open connections per address. IPv6 is counted per /64, because one machine can have a whole one (RFC 4291).
 #[derive(Clone, Debug)]
 pub struct Places {
     all: usize,
@@ -12,18 +12,17 @@ pub struct Places {
     open: Arc<Mutex<BTreeMap<IpAddr, usize>>>,
 }
 
-/// The place of one connection: given back when dropped.
+/// Permission for one connection, released on drop.
 #[derive(Debug)]
 pub struct Place(Places, IpAddr);
 
 impl Places {
-    /// Places for so many connections, in all and from each address.
     #[must_use]
     pub fn new(all: usize, each: usize) -> Self {
         Self { all, each, open: Arc::default() }
     }
 
-    /// A place for a connection from there; `None`: there are too many, and this one is to be closed.
+    /// Returns a permit for a connection from this address. If it returns `None`, the caller must close the connection.
     #[must_use]
     pub fn take(&self, from: IpAddr) -> Option<Place> {
         let from = match from {

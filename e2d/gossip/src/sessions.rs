@@ -15,19 +15,19 @@ use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-/// The most sessions. A node and its successor, for as many nodes as have items.
+/// Enough for two processes, an old one and its replacement, of each node that can have items.
 const MAX_SESSIONS: usize = 2 * crate::items::MAX_ORIGINS;
 
-/// A challenge is good for at least this long, and for at most twice as long.
+/// A challenge is valid for at least this long, and at most twice as long.
 const CHALLENGE_LIFE: Duration = Duration::from_secs(5);
 
-/// The session of a process that is no peer is forgotten after this much silence.
+/// The session of a process that is not in the peer table expires after this long without a packet.
 const SILENCE: Duration = Duration::from_mins(10);
 
-/// A packet of the older process may be this late without making it look cloned.
+/// Packets of a node's old process may arrive this late without being taken as evidence of a clone.
 const CLONE_MARGIN: Duration = Duration::from_secs(1);
 
-/// Numbers that only somebody who received a recent hello of ours can echo.
+/// Creates and verifies handshake challenges, which only the recipient of a recent hello can echo.
 pub(crate) struct Challenges(hmac::Key);
 
 impl Challenges {
@@ -35,12 +35,12 @@ impl Challenges {
         Self(hmac::Key::new(hmac::HMAC_SHA256, &secret))
     }
 
-    /// What whoever is at `addr` has to echo.
+    /// Returns the challenge for the process at `addr`.
     pub(crate) fn for_addr(&self, addr: SocketAddr, now: Moment) -> Challenge {
         Challenge { number: self.number(addr, Self::period(now)), addr }
     }
 
-    /// Whether `echo` shows that what we sent to its address in the last 5 to 10 s arrived.
+    /// Returns whether `echo` is a challenge that was sent to its address within the last 5 to 10 s.
     pub(crate) fn is_fresh(&self, echo: Challenge, now: Moment) -> bool {
         let period = Self::period(now);
         let recent = [Some(period), period.checked_sub(1)];
@@ -64,12 +64,12 @@ impl Challenges {
     }
 }
 
-/// One process that has shown to be alive.
+/// The state for one process that has completed a handshake.
 pub(crate) struct Session {
     pub(crate) peer: Peer,
     window: Window,
     opened: Moment,
-    /// When it was last heard: an authenticated packet, bound to us, not seen before.
+    /// When the last authentic, non-replayed packet addressed to this process arrived.
     pub(crate) heard: Moment,
     is_known_clone: bool,
 }
@@ -79,12 +79,12 @@ type Process = (NodeId, BootId);
 #[derive(Default)]
 pub(crate) struct Sessions {
     sessions: BTreeMap<Process, Session>,
-    /// The process that last opened a session from an address.
+    /// The process that most recently opened a session from each address.
     at: BTreeMap<SocketAddr, Process>,
 }
 
 impl Sessions {
-    /// Opens a session with a packet that has proved fresh; false when there is no room.
+    /// Opens a session at the counter of a packet that is known to be fresh. Returns `false` if the table is full.
     pub(crate) fn open(&mut self, peer: Peer, counter: u64, now: Moment) -> bool {
         if self.sessions.len() >= MAX_SESSIONS && !self.evict(now) {
             return false;
@@ -100,23 +100,23 @@ impl Sessions {
         self.sessions.get(&(node, boot))
     }
 
-    /// The process that was last seen to live at an address.
+    /// Returns the session that was most recently opened from an address.
     pub(crate) fn at(&self, addr: SocketAddr) -> Option<&Session> {
         self.sessions.get(self.at.get(&addr)?)
     }
 
-    /// Any process of a node: where a packet of an unknown process of it may be answered.
+    /// Returns any session of a node. Its address is used to challenge an unknown process of that node.
     pub(crate) fn of_node(&self, node: NodeId) -> Option<&Session> {
         self.processes(node).next().map(|(_, session)| session)
     }
 
-    /// Whether `counter` of this process is new; none without a session.
+    /// Checks and records `counter` in the anti-replay window. Returns whether it is new, or `None` without a session.
     pub(crate) fn accept(&mut self, node: NodeId, boot: BootId, counter: u64) -> Option<bool> {
         self.sessions.get_mut(&(node, boot)).map(|session| session.window.accept(counter))
     }
 
-    /// Takes note that a process was heard. Gives another process of the same node that was also heard
-    /// since both are up, once.
+    /// Records a packet from a process. If another process of the same node has also sent packets since both were up,
+    /// returns the pair of clones, but only once.
     pub(crate) fn hear(&mut self, node: NodeId, boot: BootId, now: Moment) -> Option<(Peer, Peer)> {
         let session = self.sessions.get_mut(&(node, boot))?;
         session.heard = now;
@@ -134,19 +134,19 @@ impl Sessions {
         Some((rival, peer))
     }
 
-    /// Marks a process as a clone that the caller knows of; false when it was marked before.
+    /// Marks a process as an already reported clone. Returns `false` if it was marked before.
     pub(crate) fn mark_clone(&mut self, node: NodeId, boot: BootId) -> bool {
         let session = self.sessions.get_mut(&(node, boot));
         session.is_some_and(|session| !std::mem::replace(&mut session.is_known_clone, true))
     }
 
-    /// Forgets processes that are silent for long and that `is_peer` does not want.
+    /// Removes idle sessions, except those for which `is_peer` returns `true`.
     pub(crate) fn expire(&mut self, now: Moment, is_peer: impl Fn(&Peer) -> bool) {
         self.sessions.retain(|_, session| now.since(session.heard) < SILENCE || is_peer(&session.peer));
         self.at.retain(|_, process| self.sessions.contains_key(process));
     }
 
-    /// Makes room by forgetting whoever was silent for longest, if nothing it sent can open a session again.
+    /// Removes the longest-idle session, but only if its challenges have expired, so that a replay cannot reopen it.
     fn evict(&mut self, now: Moment) -> bool {
         let Some((process, heard)) = self.sessions.iter().map(|(p, s)| (*p, s.heard)).min_by_key(|(_, heard)| *heard)
         else {

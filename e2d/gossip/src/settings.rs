@@ -9,48 +9,45 @@ use std::net::SocketAddr;
 use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;
 
-/// Who this process is and how it speaks.
+/// The identity, keys and timing of one gossip process.
 #[derive(Clone)]
 pub struct Settings {
-    /// The node: the identity of its data directory.
+    /// The node ID, which identifies its data directory.
     pub node: NodeId,
-    /// This run of the process: fresh at every start, and not 0. Two runs under one boot id would repeat
+    /// Identifies this run of the process. It must be nonzero and new at every start, because reusing it would repeat
     /// nonces.
     pub boot: BootId,
-    /// Where others reach us by UDP and TCP: a concrete address and port.
+    /// The advertised UDP and TCP address. Must be a specific address and port.
     pub addr: SocketAddr,
-    /// With which keys packets are sealed and opened.
     pub keys: Keyring,
-    /// How fast and how patient.
     pub timing: Timing,
 }
 
-/// Why an engine could not be made. Nothing was changed.
+/// Invalid engine settings.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SettingsError {
-    /// 0 means "no process" on the wire.
+    /// On the wire, boot ID 0 means that a packet names no receiver.
     #[error("boot ID 0 is reserved")]
     ZeroBoot,
-    /// Nobody could answer us.
+    /// The advertised address is unspecified or multicast, or has port 0.
     #[error("cannot advertise {0}: peers need a specific address and port")]
     Address(SocketAddr),
-    /// See the source.
     #[error("cannot initialize gossip encryption")]
     Key(#[from] KeyError),
 }
 
-/// The pace of failure detection. All nodes of a cluster should agree.
+/// Failure detection timing. All nodes of a cluster should use the same values.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Timing {
-    /// How often some peer is probed. Shorter finds deaths faster and costs packets: about four per
-    /// period. At least twice `probe_rtt`; default 500 ms.
+    /// The interval between probes. A shorter one detects failures sooner, at about four packets per probe. At least
+    /// twice `probe_rtt`; the default is 500 ms.
     pub probe_period: Duration,
-    /// How long a probed peer may take to answer before others are asked to probe it. Above the 99th
-    /// percentile of the network's round trip; default 200 ms. The ping is
-    /// repeated thrice in that time, and until it is answered or the period ends.
+    /// How long to wait for an ack before asking other peers to probe indirectly. Set it above the network's p99
+    /// round-trip time; the default is 200 ms. The ping is sent three times per `probe_rtt`, until it is acknowledged
+    /// or the probe period ends.
     pub probe_rtt: Duration,
-    /// How long a suspect has to refute in a cluster of up to ten; larger ones give more, by the
-    /// logarithm of their size. Default 1 s.
+    /// How long a suspected peer has to refute, in a cluster of up to ten nodes. Larger clusters scale this by the
+    /// logarithm of their size. The default is 1 s.
     pub suspicion: Duration,
 }
 
@@ -77,7 +74,7 @@ impl Settings {
 }
 
 impl Timing {
-    /// The nearest that foca can work with: it needs a period of more than a round trip, and no zeros.
+    /// Adjusts the values to what foca requires: no zeros, and a probe period longer than the round trip.
     pub(crate) fn made_possible(self) -> Self {
         let least = Duration::from_millis(3);
         let probe_rtt = self.probe_rtt.max(least);
@@ -85,25 +82,25 @@ impl Timing {
         Self { probe_period, probe_rtt, suspicion: self.suspicion.max(least) }
     }
 
-    /// How foca should behave among `members` others.
+    /// Builds foca's configuration for a cluster with `members` peers.
     pub(crate) fn swim(&self, members: usize, max_packet_bytes: NonZeroUsize) -> foca::Config {
         let decades = (members.max(9) as f64 + 1.0).log10();
         let mut config = foca::Config::simple();
         config.probe_period = self.probe_period;
         config.probe_rtt = self.probe_rtt;
-        // All others of a cluster of five.
+        // In a five-node cluster, this covers all other nodes.
         config.num_indirect_probes = at_least_one(4);
-        // Enough for an epidemic at 10 % loss; memberlist's multiplier is 4 per decade.
+        // Enough retransmissions to reach every node at 10 % loss. memberlist uses 4 per factor of ten in cluster size.
         config.max_transmissions = NonZeroU8::new((decades * 6.0) as u8).unwrap_or(NonZeroU8::MIN);
         config.suspect_to_down_after = self.suspicion.mul_f64(decades);
-        // The engine forgets the dead by itself, and greets them to heal partitions.
+        // The engine expires dead peers itself, and retries handshakes with them to heal partitions.
         config.remove_down_after = None;
         config.periodic_announce_to_down_members = None;
         config.max_packet_size = max_packet_bytes;
         config.notify_down_members = true;
-        // Members that were missed are found by the engine's own comparison.
+        // The engine's anti-entropy finds missed members.
         config.periodic_announce = None;
-        // Rumours are told by the engine, while there are any.
+        // The engine triggers gossip itself, only while there are pending updates.
         config.periodic_gossip = None;
         config
     }

@@ -26,55 +26,51 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 pub use view::{ShellCounters, View};
 
-/// How often a question is repeated until it is answered.
+/// How often an unanswered request is resent.
 const REPEAT: Duration = Duration::from_millis(250);
 
-/// Questions that wait for the caller.
+/// The capacity of the queue of incoming requests.
 const MAX_INCOMING: usize = 256;
 
-/// Commands that wait for the loop; beyond, the caller waits.
+/// The capacity of the event loop's command queue. Callers wait when it is full.
 const MAX_COMMANDS: usize = 256;
 
-/// How often another port is tried, when any will do and TCP has no room on the one that UDP got.
+/// With port 0, how many ports to try before giving up on finding one that is free for both UDP and TCP.
 const PORT_TRIES: usize = 16;
 
-/// What the shell is started with.
+/// The settings for starting gossip on real sockets.
 #[derive(Clone)]
 pub struct ShellSettings {
-    /// The engine's settings. Port 0 in its address stands for the port that is listened on.
+    /// Port 0 in the engine's advertised address is replaced by the bound port.
     pub engine: Settings,
-    /// Where to listen, by UDP and TCP. Port 0: any.
+    /// The UDP and TCP listen address. Port 0 picks any free port.
     pub listen: SocketAddr,
-    /// What moment 0 is: all of a process's moments must count from the same instant.
+    /// The instant that `Moment` 0 refers to. All moments in a process must use the same one.
     pub epoch: Instant,
 }
 
-/// Why gossip could not be started. Nothing is left running.
+/// A failure to start gossip. Nothing is left running.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// See the source.
     #[error("invalid gossip settings")]
     Settings(#[from] SettingsError),
-    /// The address is in use, not ours, or not allowed.
+    /// The address is in use, not local, or not permitted.
     #[error("cannot listen for gossip on {addr}")]
     Listen {
-        /// The address that was tried.
         addr: SocketAddr,
-        /// What the system said.
         source: io::Error,
     },
-    /// No random numbers from the operating system.
+    /// The operating system's random number generator failed.
     #[error("random number generator failed")]
     Random,
 }
 
-/// Why a word was not published. Nothing was changed.
+/// A failure to publish an item. Nothing was changed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum PublishError {
     /// The body is longer than [`MAX_ITEM_BYTES`].
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong {
-        /// Its length.
         bytes: usize,
     },
     /// Gossip has left or was stopped.
@@ -82,22 +78,20 @@ pub enum PublishError {
     Stopped,
 }
 
-/// Why there is no answer. The question may have been heard all the same.
+/// A failed request. The peer may still have received it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum AskError {
-    /// The body is longer than [`MAX_ITEM_BYTES`]: it was not asked.
+    /// The body is longer than [`MAX_ITEM_BYTES`]. The request was not sent.
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
     TooLong {
-        /// Its length.
         bytes: usize,
     },
-    /// Nobody answered in time.
+    /// The request timed out.
     #[error("gossip request to {addr} timed out")]
     Silent {
-        /// Who was asked.
         addr: SocketAddr,
     },
-    /// Too many questions are open: it was not asked.
+    /// Too many requests are pending. The request was not sent.
     #[error("too many pending gossip requests")]
     Busy,
     /// Gossip has left or was stopped.
@@ -105,18 +99,16 @@ pub enum AskError {
     Stopped,
 }
 
-/// A question by a peer, to be answered by [`Gossip::answer`].
+/// A request from a peer. Respond with [`Gossip::answer`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Incoming {
-    /// Who asks.
     pub from: Peer,
-    /// The number that goes back with the answer. A repeated question keeps its number.
+    /// The request ID, which the response echoes. Retries have the same ID.
     pub id: u64,
-    /// What is asked.
     pub body: Bytes,
 }
 
-/// Running gossip. Clones speak to the same one; when the last is dropped, it stops without leaving.
+/// A cloneable handle to running gossip. Dropping the last clone stops it without announcing a leave.
 #[derive(Clone)]
 pub struct Gossip {
     me: Peer,
@@ -126,7 +118,7 @@ pub struct Gossip {
 }
 
 impl Gossip {
-    /// Listens and starts to speak. The second part gives the questions of peers.
+    /// Binds the sockets and starts gossiping. Also returns the receiver for peers' requests.
     pub async fn start(settings: ShellSettings) -> Result<(Self, mpsc::Receiver<Incoming>), StartError> {
         let ShellSettings { engine: mut settings, listen, epoch } = settings;
         let (udp, tcp) = listen_on(listen).await?;
@@ -156,30 +148,30 @@ impl Gossip {
         Ok((Self { me, commands, view, tasks }, incoming))
     }
 
-    /// Who we are, with the port that was bound.
+    /// Returns this process's identity, with the port that was bound.
     #[must_use]
     pub fn me(&self) -> Peer {
         self.me
     }
 
-    /// What gossip knows, always the newest. Changed at every event, and twice a second for
+    /// Returns a receiver of the latest gossip state. It is updated on every event, and periodically to refresh
     /// [`last_heard`](crate::PeerStatus::last_heard).
     #[must_use]
     pub fn view(&self) -> watch::Receiver<Arc<View>> {
         self.view.clone()
     }
 
-    /// From now on these addresses are asked until each is a live peer. Without effect once stopped.
+    /// Replaces the seed addresses, each of which is retried until it is a live peer. Has no effect once stopped.
     pub async fn seeds(&self, seeds: Vec<SocketAddr>) {
         self.command(Command::Seeds(seeds)).await;
     }
 
-    /// Seals and opens with these keys from now on. Without effect once stopped.
+    /// Replaces the keyring. Has no effect once stopped.
     pub async fn keys(&self, keys: Keyring) {
         self.command(Command::Keys(keys)).await;
     }
 
-    /// Says something about this node, in place of what it said before on that topic.
+    /// Publishes this node's item on a topic, replacing the previous one.
     pub async fn publish(&self, topic: u8, body: Bytes) -> Result<(), PublishError> {
         if body.len() > MAX_ITEM_BYTES {
             return Err(PublishError::TooLong { bytes: body.len() });
@@ -188,7 +180,7 @@ impl Gossip {
         is_taken.then_some(()).ok_or(PublishError::Stopped)
     }
 
-    /// Asks whoever is at an address, again and again until the answer or for as long as `patience`.
+    /// Sends a request to the process at an address, retrying until it responds or the timeout expires.
     pub async fn ask(&self, to: SocketAddr, body: Bytes, patience: Duration) -> Result<(Peer, Bytes), AskError> {
         if body.len() > MAX_ITEM_BYTES {
             return Err(AskError::TooLong { bytes: body.len() });
@@ -212,18 +204,18 @@ impl Gossip {
         tokio::time::timeout(patience, repeated).await.unwrap_or(Err(AskError::Silent { addr: to }))
     }
 
-    /// Answers a question once. Without effect once stopped.
+    /// Sends one response to a request, without retries. Has no effect once stopped.
     pub async fn answer(&self, question: &Incoming, body: Bytes) {
         self.command(Command::Answer { to: question.from, id: question.id, body }).await;
     }
 
-    /// Tells the peers that we go, and returns when nothing runs any more.
+    /// Announces that this node is leaving, and waits until all gossip tasks have stopped.
     pub async fn leave(&self) {
         self.command(Command::Leave).await;
         self.tasks.wait().await;
     }
 
-    /// False once stopped.
+    /// Sends a command to the event loop. Returns `false` if it has stopped.
     async fn command(&self, command: Command) -> bool {
         self.commands.send(command).await.is_ok()
     }

@@ -6,24 +6,24 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// What to do when a moment has come.
+/// The action that a timer triggers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Timer {
-    /// foca's own.
+    /// A timer that foca scheduled.
     Swim(foca::Timer<Identity>),
-    /// Tell what foca has to tell, should it still have.
+    /// Gossip foca's pending membership updates, if there still are any.
     Rumours,
-    /// Ping the probed peer once more, should nothing have been heard from it.
+    /// Resend the ping if the probed peer has not responded.
     PingAgain,
-    /// Greet an address again, if there is still a reason to.
+    /// Resend a hello if the address still needs a handshake.
     Ask(SocketAddr),
-    /// Compare items with some peer.
+    /// Start an anti-entropy round with one peer.
     Digest,
-    /// Forget what is old.
+    /// Remove expired state.
     Sweep,
 }
 
-/// Timers by due moment; those due at the same moment in the order in which they were set.
+/// Timers ordered by due time, and then by insertion order.
 #[derive(Default)]
 pub(crate) struct Timers {
     queue: BTreeMap<(Moment, u64), Timer>,
@@ -36,24 +36,24 @@ impl Timers {
         self.queue.insert((due, self.set), timer);
     }
 
-    /// When the first is due.
+    /// Returns the earliest due time.
     pub(crate) fn first(&self) -> Option<Moment> {
         self.queue.first_key_value().map(|((due, _), _)| *due)
     }
 
-    /// Takes the first that is due by `now`.
+    /// Removes and returns the earliest timer that is due by `now`.
     pub(crate) fn pop(&mut self, now: Moment) -> Option<Timer> {
         let first = self.queue.first_entry()?;
         (first.key().0 <= now).then(|| first.remove())
     }
 
-    /// Takes the first that is `wanted`, whenever it is due.
+    /// Removes and returns the earliest timer that matches `wanted`, whether or not it is due.
     pub(crate) fn take(&mut self, wanted: impl Fn(&Timer) -> bool) -> Option<Timer> {
         let found = self.queue.iter().find(|(_, timer)| wanted(timer)).map(|(at, _)| *at)?;
         self.queue.remove(&found)
     }
 
-    /// Moves everything `by` later.
+    /// Postpones all timers.
     pub(crate) fn delay(&mut self, by: Duration) {
         self.queue = std::mem::take(&mut self.queue).into_iter().map(|((due, n), t)| ((due + by, n), t)).collect();
     }

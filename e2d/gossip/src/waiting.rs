@@ -16,7 +16,7 @@ const MAX_BYTES: usize = 1024 * 1024;
 const PATIENCE: Duration = Duration::from_secs(2);
 
 struct Parcel {
-    /// Only for this process, or for whoever is there.
+    /// The intended receiver, or `None` for whichever process is at the address.
     boot: Option<BootId>,
     payload: Vec<u8>,
     until: Moment,
@@ -29,7 +29,7 @@ pub(crate) struct Waiting {
 }
 
 impl Waiting {
-    /// Keeps a payload; false when there is no room.
+    /// Queues a payload. Returns `false` if a limit is reached.
     pub(crate) fn push(&mut self, to: SocketAddr, boot: Option<BootId>, payload: Vec<u8>, now: Moment) -> bool {
         let count = self.parcels.get(&to).map(Vec::len);
         let has_room = count.map_or(self.parcels.len() < MAX_ADDRESSES, |count| count < MAX_PER_ADDRESS);
@@ -41,7 +41,7 @@ impl Waiting {
         true
     }
 
-    /// Takes what waits for this process, and drops what waited for another one there.
+    /// Removes and returns the payloads queued for this process. Those for another process at its address are dropped.
     pub(crate) fn take(&mut self, peer: Peer, now: Moment) -> Vec<Vec<u8>> {
         let parcels = self.parcels.remove(&peer.addr).unwrap_or_default();
         self.bytes -= parcels.iter().map(|parcel| parcel.payload.len()).sum::<usize>();
@@ -49,7 +49,7 @@ impl Waiting {
         parcels.into_iter().filter(is_for_peer).map(|parcel| parcel.payload).collect()
     }
 
-    /// What waits for one address waits for another: they lead to the same process.
+    /// Moves the payloads queued for an alias to the address that it resolves to.
     pub(crate) fn redirect(&mut self, from: SocketAddr, to: SocketAddr) {
         if let Some(parcels) = self.parcels.remove(&from) {
             self.parcels.entry(to).or_default().extend(parcels);
@@ -60,7 +60,7 @@ impl Waiting {
         self.parcels.get(&addr).is_some_and(|parcels| parcels.iter().any(|parcel| parcel.until > now))
     }
 
-    /// Drops what has waited for too long.
+    /// Drops expired payloads.
     pub(crate) fn expire(&mut self, now: Moment) {
         for parcels in self.parcels.values_mut() {
             parcels.retain(|parcel| parcel.until > now);

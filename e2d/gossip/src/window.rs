@@ -8,7 +8,7 @@ pub(crate) const SPAN: u64 = 1024;
 
 const WORDS: usize = SPAN as usize / 64 + 1;
 
-/// A ring of bits: one word more than the span, so that advancing clears whole words.
+/// A ring bitmap. It has one 64-bit word more than the span needs, so that advancing can clear whole words.
 #[derive(Clone)]
 pub(crate) struct Window {
     newest: u64,
@@ -16,8 +16,8 @@ pub(crate) struct Window {
 }
 
 impl Window {
-    /// A window that has seen `counter` and everything before it. Packets before the one that opens a
-    /// session could be replays from before the session was last forgotten.
+    /// Creates a window in which `counter` and all lower values count as seen. Earlier packets could be replays from a
+    /// previous session that has expired.
     pub(crate) fn opened_by(counter: u64) -> Self {
         let mut seen = [u64::MAX; WORDS];
         let above = 63 - counter % 64;
@@ -25,7 +25,7 @@ impl Window {
         Self { newest: counter, seen }
     }
 
-    /// Takes note of `counter`; false when it was seen before or is too old to tell.
+    /// Records `counter`. Returns `false` if it is a duplicate or is older than the window.
     pub(crate) fn accept(&mut self, counter: u64) -> bool {
         if counter > self.newest {
             let stale = (counter / 64 - self.newest / 64).min(WORDS as u64);
@@ -54,7 +54,7 @@ mod tests {
     use proptest::prelude::*;
     use std::collections::BTreeSet;
 
-    /// The obvious implementation: remembers everything.
+    /// A reference implementation that stores every counter.
     struct Model {
         newest: u64,
         start: u64,

@@ -9,42 +9,42 @@ use crate::items::Head;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::net::SocketAddr;
 
-/// Whoever can echo this has lately received what was sent to `addr`.
+/// A value whose echo proves that the sender recently received a packet sent to `addr`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Challenge {
     pub(crate) number: u64,
     pub(crate) addr: SocketAddr,
 }
 
-/// Asks whoever is at an address to show that it is alive now. The only message that may be unbound.
+/// Starts a handshake with the process at an address. It is the only message that may omit the receiver's boot ID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Hello {
     pub(crate) challenge: Challenge,
     pub(crate) from: Identity,
 }
 
-/// Answers a hello, bound to the asker's boot; or, without an echo, only tells the bump to exceed.
+/// The reply to a hello, addressed to the initiator's boot ID. Without an echo, it only reports the bump to exceed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HelloReply {
     pub(crate) echo: Option<Challenge>,
-    /// The answerer's own question, if the asker has not yet shown to be alive.
+    /// The responder's own challenge, if it has no session with the initiator yet.
     pub(crate) challenge: Option<Challenge>,
     pub(crate) from: Identity,
-    /// The asker's bump must be above this, or what is remembered of its address or node wins.
+    /// The receiver must raise its bump above this to supersede the known identity at its address or of its node.
     pub(crate) exceed: Option<u32>,
 }
 
-/// One item on its way.
+/// An item as it is sent on the wire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Word<'a> {
     pub(crate) head: Head,
-    /// For how long the teller has not had the origin alive.
+    /// How long the sender has considered the item's origin down.
     pub(crate) gone_for_secs: u16,
     #[serde(borrow)]
     pub(crate) body: Blob<'a>,
 }
 
-/// Items, `hot` when they are news that large clusters pass on at once.
+/// A batch of items. `hot` marks new updates, which nodes in a large cluster forward immediately.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Words<'a> {
     pub(crate) hot: bool,
@@ -52,23 +52,23 @@ pub(crate) struct Words<'a> {
     pub(crate) words: Vec<Word<'a>>,
 }
 
-/// Speak up if yours differs.
+/// Starts an anti-entropy round. The receiver responds only if its own hashes differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Digest {
-    /// The root of the sender's items.
+    /// The root hash of the sender's items.
     pub(crate) items: u64,
-    /// The sum of whom the sender has alive.
+    /// The hash of the members that the sender considers alive.
     pub(crate) live: u64,
 }
 
-/// Everything that the sender has in the buckets of `mask`.
+/// The heads of all of the sender's items in the buckets selected by `mask`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Heads {
     pub(crate) mask: u64,
     pub(crate) heads: Vec<Head>,
 }
 
-/// A question, or the answer to one: the caller's number and bytes.
+/// A request or response: the request ID and an opaque body.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Exchange<'a> {
     pub(crate) id: u64,
@@ -76,7 +76,7 @@ pub(crate) struct Exchange<'a> {
     pub(crate) body: Blob<'a>,
 }
 
-/// Borrowed bytes, copied as a whole.
+/// A borrowed byte slice that is serialized in one piece rather than byte by byte.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Blob<'a>(pub(crate) &'a [u8]);
 
@@ -92,28 +92,27 @@ impl<'de: 'a, 'a> Deserialize<'de> for Blob<'a> {
     }
 }
 
-/// All kinds of version 1.
+/// The messages of wire format 1.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Message<'a> {
     Hello(Hello),
     HelloReply(HelloReply),
-    /// A packet of foca's.
+    /// An unmodified foca packet.
     Swim(&'a [u8]),
     Words(Words<'a>),
     Digest(Digest),
-    /// The sender's sums, because the roots differ.
+    /// The sender's bucket hashes, sent when the root hashes differ.
     Sums(Blob<'a>),
-    /// The sender's heads, because sums differ: push what it lacks, pull what you lack.
+    /// The sender's item heads, sent when hashes differ. The receiver pushes newer items and pulls those that it lacks.
     Heads(Heads),
-    /// Asks for these items.
+    /// Requests these items.
     Pull(Vec<(e2d_core::id::NodeId, u8)>),
     Question(Exchange<'a>),
     Answer(Exchange<'a>),
-    /// Whom the sender has alive, because the sums of it differ.
+    /// The sender's live members, sent when the membership hashes differ.
     Members(Vec<foca::Member<Identity>>),
 }
 
-/// Why a payload could not be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Unreadable {
     UnknownKind,
@@ -169,11 +168,11 @@ impl<'a> Message<'a> {
 }
 
 fn with_kind(kind: u8, fields: &impl Serialize) -> Vec<u8> {
-    // Growing a vector in memory cannot fail, and none of these types can.
+    // Serializing these types into a vector cannot fail.
     postcard::to_extend(fields, vec![kind]).unwrap_or_default()
 }
 
-/// Ignores what follows the known fields.
+/// Decodes the known fields and ignores trailing bytes.
 fn read<'a, T: Deserialize<'a>>(fields: &'a [u8]) -> Result<T, Unreadable> {
     postcard::take_from_bytes(fields).map(|(value, _)| value).map_err(|_| Unreadable::Malformed)
 }

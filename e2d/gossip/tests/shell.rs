@@ -15,7 +15,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::net::{TcpListener, TcpSocket, UdpSocket};
 use tokio::sync::mpsc;
 
-/// Nothing here takes this long unless it never comes.
+/// Long enough that only a real failure reaches it.
 const DEADLINE: Duration = Duration::from_secs(30);
 
 fn ring(first: u8, second: Option<u8>) -> Keyring {
@@ -56,7 +56,7 @@ fn has_word(view: &View, node: u64, topic: u8, body: &[u8]) -> bool {
     view.items.iter().any(|item| item.origin == NodeId(node) && item.topic == topic && item.body == body)
 }
 
-/// A cluster of three whose members know each other.
+/// Starts three nodes and waits until each sees the others as alive.
 async fn cluster() -> Vec<(Gossip, mpsc::Receiver<Incoming>)> {
     let all = vec![start(1).await, start(2).await, start(3).await];
     let seeds: Vec<SocketAddr> = all.iter().map(|(gossip, _)| gossip.me().addr).collect();
@@ -108,7 +108,7 @@ async fn questions_are_answered_and_silence_has_an_end() {
     answers.await.unwrap();
 }
 
-/// C12: the old program's queue of a hundred events held the whole protocol up.
+/// In Go e2d, a full queue of 100 events blocked the whole protocol.
 #[tokio::test]
 async fn a_caller_that_takes_nothing_holds_nothing_up() {
     let all = cluster().await;
@@ -136,7 +136,7 @@ async fn ten_thousand_datagrams_of_garbage_change_nothing_and_are_not_answered()
     let before = target.view().borrow().clone();
     let (mut sent, mut noise) = (0, 1u64);
     let flood = async {
-        // The system drops what is not read in time, so more may have to be sent.
+        // The kernel drops datagrams that are not read in time, so send until enough have been counted.
         while target.view().borrow().counters.rejected_total() < 10_000 {
             let mut bytes = vec![0; [1, 36, 37, 53, 54, 90, 1_200, 1_201, 2_000, 9_000][sent % 10]];
             for byte in &mut bytes {
@@ -167,7 +167,7 @@ async fn idle_and_lying_connections_do_not_keep_frames_out() {
     let all = cluster().await;
     let target = all[0].0.me().addr;
     let mut held = Vec::new();
-    // Strangers on many addresses: some say nothing, some announce too much or never deliver.
+    // Unauthenticated clients on several addresses stay idle, announce an oversized frame, or never finish one.
     for n in 0..600u32 {
         let socket = TcpSocket::new_v4().unwrap();
         let from = Ipv4Addr::new(127, 0, 1, (n % 7) as u8 + 1);
@@ -179,7 +179,7 @@ async fn idle_and_lying_connections_do_not_keep_frames_out() {
             2 => &u32::MAX.to_be_bytes(),
             _ => &[0, 1, 0, 0, 42],
         };
-        // It may have been closed on us already.
+        // The server may already have closed the connection.
         let _ = stream.write_all(opening).await;
         held.push(stream);
     }
@@ -194,7 +194,7 @@ async fn a_successor_on_the_same_port_is_seen_as_such() {
     let mut all = cluster().await;
     let (gone, questions) = all.pop().unwrap();
     let old = gone.me();
-    // It dies without a word.
+    // Stop the node without announcing a leave.
     drop((gone, questions));
     let starting = async {
         loop {
@@ -238,7 +238,7 @@ async fn keys_rotate_live() {
     for (round, (first, second)) in [(1, Some(2)), (2, Some(1)), (2, None)].into_iter().enumerate() {
         for (gossip, _) in &all {
             gossip.keys(ring(first, second)).await;
-            // Commands are taken in order: once this is seen, the keys are in use.
+            // Commands run in order, so the new keys are in use once this item is visible.
             gossip.publish(1, Bytes::from(vec![round as u8])).await.unwrap();
             wait_for(gossip, "its own word", |view| has_word(view, gossip.me().node.0, 1, &[round as u8])).await;
         }

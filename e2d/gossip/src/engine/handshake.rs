@@ -24,7 +24,7 @@ impl Engine {
         }
     }
 
-    /// Greets an address now, and again until there is no more reason to.
+    /// Sends a hello now, and schedules retries for as long as the address needs a handshake.
     pub(super) fn ask(&mut self, addr: SocketAddr) {
         if addr == self.me.peer.addr {
             return;
@@ -71,7 +71,7 @@ impl Engine {
         }
     }
 
-    /// Who is meant by an address: whoever is met there, else whoever said that it is there too.
+    /// Returns `addr` if a session or live peer is there, or else the address that it is an alias of.
     pub(super) fn target(&self, addr: SocketAddr) -> SocketAddr {
         let is_met = self.sessions.at(addr).is_some() || self.peers.at(addr).is_some_and(Row::is_live);
         if is_met { addr } else { self.contacts.target(addr) }
@@ -87,13 +87,13 @@ impl Engine {
         self.transmit(to, None, &hello);
     }
 
-    /// Answers, or tells, `to`, who must have passed the limiter.
+    /// Sends a hello reply, which may be unsolicited. The caller must have checked the rate limiter.
     pub(super) fn reply(&mut self, to: Identity, echo: Option<Challenge>, challenge: Option<Challenge>) {
         let reply = HelloReply { echo, challenge, from: self.me, exceed: self.must_exceed(to) };
         self.transmit(to.peer.addr, Some(to.peer.boot), &Message::HelloReply(reply).encode());
     }
 
-    /// The process at `target` answers at `alias` too.
+    /// Records that the process at `target` also answers at `alias`, and redirects queued payloads to `target`.
     pub(super) fn follow_alias(&mut self, alias: SocketAddr, target: SocketAddr) {
         self.contacts.alias(alias, target);
         self.waiting.redirect(alias, target);
@@ -130,7 +130,7 @@ impl Engine {
         }
     }
 
-    /// The bump that `who` must exceed, or what we remember of its address or its node wins.
+    /// Returns the bump that `who` must exceed to supersede the known identity at its address or of its node, if any.
     fn must_exceed(&self, who: Identity) -> Option<u32> {
         let member = self.swim.member_at(who.peer.addr).and_then(|(known, state)| {
             let loses = if known.is_same_process(&who) {
@@ -143,9 +143,9 @@ impl Engine {
         member.max(self.items.must_exceed(who.peer.node, who.bump, who.peer.boot))
     }
 
-    /// Takes a bump above `bump`, and puts our words under it.
+    /// Raises this process's bump above `bump`, and republishes its items with the new value.
     ///
-    /// Not often: a cloned machine would otherwise drive both copies up at the speed of the network.
+    /// This is rate-limited. Otherwise two clones of a machine would outbid each other at network speed.
     pub(super) fn exceed(&mut self, bump: u32) {
         let Some(new) = bump.checked_add(1).filter(|new| *new > self.me.bump) else { return };
         if !self.renewals.take(self.now, 4, Duration::from_secs(5)) {
@@ -156,7 +156,8 @@ impl Engine {
         self.spread(&keys, None);
     }
 
-    /// Stops greeting dead peers after two days, or earlier if there are too many of them.
+    /// Removes dead peers after two days, or the oldest ones earlier if there are too many. That also stops their
+    /// handshake retries.
     pub(super) fn forget_the_dead(&mut self) {
         const MAX_DEAD: usize = 1024;
         const REMEMBERED: Duration = Duration::from_hours(48);

@@ -75,8 +75,8 @@ impl Engine {
         Ok(())
     }
 
-    /// Only an answer to a recent hello opens a session; whatever else comes from a process without one
-    /// may be a replay.
+    /// Opens a session if the reply echoes a recent challenge. Any other packet from a process without a session may be
+    /// a replay.
     fn open_session(&mut self, header: &Header, reply: &HelloReply) -> Result<(), Rejection> {
         let peer = check_sender(header, reply.from.peer)?;
         let echo = reply.echo.filter(|echo| self.challenges.is_fresh(*echo, self.now)).ok_or(Rejection::Stale)?;
@@ -136,8 +136,8 @@ impl Engine {
         Ok(())
     }
 
-    /// A hello proves nothing, for it may be old. It changes nothing here, and the answer goes to where
-    /// its sender, not the packet, says that it is.
+    /// Replies to a hello. A hello may be a replay, so it changes no membership state, and the reply goes to the
+    /// sender's advertised address rather than the packet's source.
     fn receive_hello(&mut self, header: &Header, hello: &Hello) -> Result<(), Rejection> {
         let peer = check_sender(header, hello.from.peer)?;
         if peer.addr == self.me.peer.addr {
@@ -158,8 +158,8 @@ impl Engine {
         Ok(())
     }
 
-    /// What an unknown process sealed for us, or for an earlier process at our address, may be a replay,
-    /// or it does not know that we, or it, have restarted: asking settles it.
+    /// Sends a hello in response to a packet from an unknown process, or for an earlier process at this address. The
+    /// packet is either a replay or the result of an unnoticed restart on either side, and a handshake resolves which.
     fn greet_back(&mut self, header: &Header, source: Option<SocketAddr>) {
         let known = self.sessions.of_node(header.node).map(|session| session.peer.addr);
         let Some(to) = known.or(source) else { return };
@@ -169,7 +169,7 @@ impl Engine {
     }
 }
 
-/// The sender that a message names must be the one that sealed it.
+/// Checks that the sender named in a message matches the authenticated packet header.
 fn check_sender(header: &Header, peer: Peer) -> Result<Peer, Rejection> {
     if (peer.node, peer.boot) == (header.node, header.boot) { Ok(peer) } else { Err(Rejection::Malformed) }
 }

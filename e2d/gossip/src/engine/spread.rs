@@ -20,28 +20,29 @@ use rand::RngExt as _;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-/// To how many a word is passed on in a large cluster: e^-4 of the nodes, 2 %, miss it and find it by comparing.
+/// How many peers an item is forwarded to in a large cluster. About e^-4 (2 %) of the nodes miss it, and get it through
+/// anti-entropy.
 const FANOUT: usize = 4;
 
-/// How often somebody's items are compared with ours in a small cluster, while there is news.
+/// The anti-entropy interval in a small cluster with recent activity.
 const COMPARE_SMALL: Duration = Duration::from_millis(400);
-/// How often at rest, when only a fault could have left a difference.
+/// The anti-entropy interval in an idle small cluster, where only a fault could have left a difference.
 const COMPARE_CALM: Duration = Duration::from_secs(5);
-/// How often in a large cluster, where news may still be on its way.
+/// The anti-entropy interval in a large cluster, where updates may still be propagating.
 const COMPARE_LARGE: Duration = Duration::from_secs(1);
-/// For how long nobody must have told anything: by then everybody has compared with everybody many times.
+/// A cluster is idle after this long without activity. By then, every pair of nodes has synced many times.
 const CALM: Duration = Duration::from_secs(10);
 
-/// An upper bound of what an item's wrapping takes: two ids, three numbers, an age and a length.
+/// An upper bound on an item's encoded size without its body: two IDs, three numbers, an age and a length.
 const WORD_OVERHEAD: usize = 48;
 
-/// Likewise of a head.
+/// An upper bound on the encoded size of an item head.
 const HEAD_BYTES: usize = 40;
 
-/// More than so many datagrams go as a stream.
+/// A batch that needs more datagrams than this is sent over TCP.
 const MAX_DATAGRAMS: usize = 4;
 
-/// The most frames for one peer at once; the rest is found by the next comparison.
+/// The most frames that are sent to one peer at once. The next anti-entropy round covers the rest.
 const MAX_FRAMES: usize = 16;
 
 impl Engine {
@@ -60,7 +61,8 @@ impl Engine {
         self.spread(&[(origin, topic)], None);
     }
 
-    /// Pushes news: to all of a small cluster, to some of a large one, but not back to `teller`.
+    /// Pushes updated items to every peer of a small cluster, or to a random few of a large one. Skips `teller`, the
+    /// node that they came from.
     pub(super) fn spread(&mut self, keys: &[Key], teller: Option<NodeId>) {
         if keys.is_empty() {
             return;
@@ -78,7 +80,7 @@ impl Engine {
         chosen.into_iter().filter_map(|wanted| members.find(|(at, _)| *at == wanted).map(|(_, peer)| peer)).collect()
     }
 
-    /// Sends these items to each of `to`.
+    /// Sends these items to each peer in `to`.
     pub(super) fn push(&mut self, to: &[Peer], keys: &[Key], is_hot: bool) {
         let payloads = pack(&self.items, keys, is_hot, self.now);
         for peer in to {
@@ -102,7 +104,7 @@ impl Engine {
         }
     }
 
-    /// Whether it was news.
+    /// Merges a received item into the store, and returns whether it was accepted.
     fn hear(&mut self, from: Peer, word: &Word<'_>) -> bool {
         let Head { origin, topic, version } = word.head;
         let direct = (from.node, from.boot) == (origin, version.boot);
@@ -117,7 +119,7 @@ impl Engine {
                 }
                 true
             }
-            // It lives and its word does not count: let it exceed what is remembered.
+            // The origin is alive but its item lost to another process of its node. Tell it which bump to exceed.
             Heard::Deposed(_) if direct && self.limiter.allow(self.now, (from.addr, from.boot)) => {
                 let identity = crate::identity::Identity { peer: from, bump: version.bump };
                 self.reply(identity, None, None);
@@ -131,7 +133,7 @@ impl Engine {
         }
     }
 
-    /// Somebody remembers words of another process of our node: ours must supersede them.
+    /// Handles an item that has this node's ID. If it is from another process, raises the bump to supersede it.
     fn hear_of_ourselves(&mut self, head: &Head) {
         if head.version.boot != self.me.peer.boot {
             self.exceed(head.version.bump);
@@ -224,7 +226,7 @@ impl Engine {
     }
 }
 
-/// The payloads that carry these items: a few datagrams, or else frames.
+/// Encodes items into a few datagram payloads, or into TCP frames if they are too large.
 fn pack(items: &Items, keys: &[Key], hot: bool, now: Moment) -> Vec<Vec<u8>> {
     let words: Vec<Word<'_>> = keys
         .iter()
@@ -246,7 +248,7 @@ fn pack(items: &Items, keys: &[Key], hot: bool, now: Moment) -> Vec<Vec<u8>> {
             bytes += size(word);
             bytes <= limit
         });
-        // A body that fits no datagram makes a payload of its own.
+        // An item that exceeds the limit gets a payload of its own.
         let (now, later) = rest.split_at(fitting.count().max(1));
         payloads.push(Message::Words(Words { hot, words: now.to_vec() }).encode());
         rest = later;

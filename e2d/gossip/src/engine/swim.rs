@@ -21,38 +21,37 @@ use std::net::SocketAddr;
 use std::num::{NonZeroU8, NonZeroUsize};
 use std::time::Duration;
 
-/// foca's packets travel behind one byte for the kind.
+/// One byte of each payload is the message kind; the rest is for foca's packet.
 const MAX_PACKET: NonZeroUsize = NonZeroUsize::new(MAX_DATAGRAM_PAYLOAD - 1).unwrap();
 
-/// How often a ping is sent within the round trip allowed to it. One repeat too many costs a packet.
+/// How many times a ping is sent per `probe_rtt`. An unnecessary retry costs only one packet.
 const PINGS_PER_RTT: u32 = 3;
 
-/// How often rumours are told, besides what rides on pings.
+/// How often pending membership updates are gossiped, in addition to being piggybacked on pings.
 const RUMOURS: Duration = Duration::from_millis(200);
 
-/// The most members, dead or alive. Beyond it, packets that would add one are refused.
+/// The maximum number of members, dead or alive. Packets that would add another are rejected.
 const MAX_MEMBERS: usize = 4096;
 
-/// An upper bound of what a member takes in a list.
+/// An upper bound on the encoded size of one member.
 const MEMBER_BYTES: usize = 48;
 
-/// A long list is told this often at most.
+/// The refill interval of the rate limit on member lists that exceed a datagram.
 const LIST_PAUSE: Duration = Duration::from_secs(5);
 
-/// With more members than this, suspicions are looked for now and then only.
+/// Up to this many members, suspicions are checked after every foca call. Larger clusters are checked periodically.
 const SURVEYED_ALWAYS: usize = 32;
 const SURVEY: Duration = Duration::from_millis(250);
 
 type Node = Foca<Identity, PostcardCodec, ChaCha8Rng, NoCustomBroadcast>;
 type Effects = AccumulatingRuntime<Identity>;
 
-/// foca and what belongs to it.
+/// The foca instance and the engine's state for driving it.
 pub(super) struct Swim {
     foca: Node,
     effects: Effects,
-    /// The last ping, until it is answered.
+    /// The last ping, until it is acknowledged.
     probe: Option<Probe>,
-    /// Whether a timer is set to tell rumours.
     tells: bool,
     surveyed: Moment,
     tuned: (NonZeroU8, Duration),
@@ -78,7 +77,7 @@ impl Swim {
         }
     }
 
-    /// Whether there is something to tell, and somebody to tell it to.
+    /// Returns whether there are membership updates to gossip and a live peer to receive them.
     fn has_rumours(&self) -> bool {
         self.foca.updates_backlog() > 0 && self.live_count() > 0
     }
@@ -91,13 +90,13 @@ impl Swim {
         self.foca.iter_members().map(|member| member.id().peer)
     }
 
-    /// What foca remembers of an address, dead or alive.
+    /// Returns foca's member at an address, dead or alive.
     pub(super) fn member_at(&self, addr: SocketAddr) -> Option<(Identity, SwimState)> {
         let mut members = self.foca.iter_membership_state();
         members.find(|member| member.id().peer.addr == addr).map(|member| (*member.id(), member.state()))
     }
 
-    /// Whether a packet may be taken: always, but for one that names a new member while there is no room.
+    /// Returns `false` if the member table is full and the packet names a new member.
     fn has_room_for(&self, packet: &[u8]) -> bool {
         let is_known = |id: &Identity| self.member_at(id.peer.addr).is_some();
         self.room() > 0 || names(packet).is_some_and(|names| names.iter().all(is_known))
@@ -108,7 +107,7 @@ impl Swim {
     }
 }
 
-/// The identities that a packet of foca's names as members.
+/// Returns the sender and the members that a foca packet mentions.
 fn names(packet: &[u8]) -> Option<Vec<Identity>> {
     let (header, rest) = postcard::take_from_bytes::<foca::Header<Identity>>(packet).ok()?;
     let mut names = vec![header.src];
@@ -139,11 +138,11 @@ impl Engine {
         }
     }
 
-    /// The probed peer has answered: what would be done otherwise needs no waking up.
+    /// Cancels the retry and indirect probe timers after an ack, to avoid needless wakeups.
     fn end_probe(&mut self) {
         self.swim.probe = None;
         self.timers.take(|timer| *timer == Timer::PingAgain);
-        // foca wants to hear of this moment all the same, and does nothing then.
+        // foca still expects this timer to fire, although it does nothing after an ack.
         let next = self.timers.take(|timer| matches!(timer, Timer::Swim(foca::Timer::SendIndirectProbe { .. })));
         if let Some(Timer::Swim(next)) = next {
             self.fire_swim(next);
@@ -169,13 +168,13 @@ impl Engine {
         self.run_swim(|foca, effects| foca.leave_cluster(&mut *effects).and_then(|()| foca.gossip(effects)));
     }
 
-    /// Forgets a dead peer.
+    /// Removes a dead peer from the peer table and from foca.
     pub(super) fn forget(&mut self, identity: Identity) {
         self.peers.remove(identity.peer.addr);
         self.run_swim(|foca, effects| foca.handle_timer(foca::Timer::RemoveDown(identity), effects));
     }
 
-    /// Tells whom we have alive: what SWIM's rumours missed is found by comparing.
+    /// Sends the list of live members, so that anti-entropy repairs updates that SWIM's gossip missed.
     pub(super) fn tell_members(&mut self, to: Peer) {
         let live = self.swim.live_count();
         let is_short = live * MEMBER_BYTES <= MAX_DATAGRAM_PAYLOAD;
@@ -198,8 +197,8 @@ impl Engine {
     fn run_swim(&mut self, act: impl FnOnce(&mut Node, &mut Effects) -> Result<(), foca::Error>) {
         let Swim { foca, effects, .. } = &mut self.swim;
         let is_by_itself = act(foca, effects).is_ok();
-        // A changed identity leaves foca disconnected until it hears somebody, with no timer running; if
-        // nobody is left to be heard, it would hold all for alive for ever. No updates, but reconnects.
+        // After an identity change, foca stays disconnected with no timers until it receives a packet. If no peer is
+        // left, it would consider them all alive forever. Applying an empty update reconnects it.
         let is_reconnected = foca.apply_many(std::iter::empty(), false, effects).is_ok();
         if !is_by_itself || !is_reconnected {
             self.counters.reject(Rejection::Swim);
@@ -250,7 +249,7 @@ impl Engine {
         self.send(peer, payload);
     }
 
-    /// Whether the membership changed.
+    /// Applies foca's notifications, and returns whether the membership changed.
     fn take_notifications(&mut self) -> bool {
         let mut is_news = false;
         while let Some(notification) = self.swim.effects.to_notify() {
@@ -298,8 +297,7 @@ impl Engine {
         }
     }
 
-    /// foca tells first that the address has another identity, and then, if that changes, whether it is
-    /// alive.
+    /// Handles a new identity at an address. foca reports this first, and any resulting up or down change afterwards.
     fn note_rename(&mut self, old: Identity, new: Identity) {
         let was_live = self.peers.at(old.peer.addr).is_some_and(crate::peers::Row::is_live);
         if old.is_same_process(&new) {
@@ -339,7 +337,7 @@ impl Engine {
         }
     }
 
-    /// foca does not tell of suspicions: compare its members with our rows.
+    /// Detects suspicions by comparing foca's members with the peer table, because foca sends no notification for them.
     fn survey(&mut self) {
         let members = self.swim.foca.iter_membership_state();
         if members.len() > SURVEYED_ALWAYS && self.now.since(self.swim.surveyed) < SURVEY {

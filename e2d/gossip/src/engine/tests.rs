@@ -11,7 +11,7 @@ fn settings(n: u8) -> Settings {
     Settings { node: NodeId(n.into()), boot: BootId(u64::from(n) + 100), addr, keys, timing: Timing::default() }
 }
 
-/// Two engines that know each other.
+/// Returns two engines that have completed a handshake.
 fn pair() -> (Engine, Engine) {
     let now = Moment(1_000_000);
     let [mut a, mut b] = [1, 2].map(|n| Engine::new(settings(n), now, n.into()).unwrap());

@@ -10,7 +10,7 @@ use std::hash::Hasher as _;
 
 pub(crate) const BUCKETS: usize = 64;
 
-/// The bucket of a node's items.
+/// Returns the bucket of a node's items.
 pub(crate) fn bucket(node: NodeId) -> usize {
     let mut hasher = Fnv::default();
     hasher.write(&node.0.to_be_bytes());
@@ -27,7 +27,7 @@ fn hash(head: &Head) -> u64 {
     hasher.finish()
 }
 
-/// The sums of all buckets.
+/// The hash of each bucket.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Sums([u64; BUCKETS]);
 
@@ -38,17 +38,17 @@ impl Default for Sums {
 }
 
 impl Sums {
-    /// Adds a head, or takes it out when it is in.
+    /// Adds a head to its bucket's hash, or removes it if it is already included.
     pub(crate) fn toggle(&mut self, head: &Head) {
         self.0[bucket(head.origin)] ^= hash(head);
     }
 
-    /// One number for everything. Zero for an empty store.
+    /// Returns the XOR of all bucket hashes, which is zero for an empty store.
     pub(crate) fn root(&self) -> u64 {
         self.0.iter().fold(0, |root, sum| root ^ sum)
     }
 
-    /// The buckets that differ, as bits.
+    /// Returns a bit mask of the buckets that differ.
     pub(crate) fn differing(&self, other: &Self) -> u64 {
         let differs = |at: &usize| self.0[*at] != other.0[*at];
         (0..BUCKETS).filter(differs).fold(0, |mask, at| mask | 1 << at)
@@ -58,7 +58,7 @@ impl Sums {
         self.0.iter().flat_map(|sum| sum.to_be_bytes()).collect()
     }
 
-    /// None unless there are exactly as many sums as buckets.
+    /// Returns `None` unless `bytes` holds exactly one hash per bucket.
     pub(crate) fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (chunks, rest) = bytes.as_chunks::<8>();
         let sums: Vec<u64> = chunks.iter().map(|chunk| u64::from_be_bytes(*chunk)).collect();

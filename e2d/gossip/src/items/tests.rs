@@ -17,7 +17,7 @@ fn taken(ended: Option<u64>) -> Heard {
     Heard::Taken { says_more: true, ended: ended.map(BootId) }
 }
 
-/// What one process says: each word with the next counter, its bump rising now and then.
+/// Generates one process's items, with consecutive counters and occasional bump increases.
 fn process(origin: u64, boot: u64) -> impl Strategy<Value = Vec<Head>> {
     prop::collection::vec((0u8..3, 0u32..2), 0..6).prop_map(move |words| {
         let mut bump = boot as u32 % 3;
@@ -34,8 +34,8 @@ fn history() -> impl Strategy<Value = Vec<Head>> {
     Vec::from(processes).prop_map(|words| words.concat())
 }
 
-/// The words that count in the end: of each node's process with the highest (bump, boot), the last on
-/// each topic.
+/// Returns the expected final items: for each node, the last item per topic of the process with the highest (bump,
+/// boot).
 fn model(history: &[Head]) -> Vec<Head> {
     let mut reigns: BTreeMap<NodeId, (u32, BootId)> = BTreeMap::new();
     for word in history {
@@ -61,7 +61,7 @@ proptest! {
             shuffled.swap(at, (seed.rotate_left(at as u32) ^ order.index(97) as u64) as usize % (at + 1));
         }
         let mut items = Items::default();
-        // Twice: what was refused under an older reign is offered again by comparison.
+        // Deliver everything twice, as anti-entropy would re-offer items that were rejected under an earlier process.
         for word in shuffled.iter().chain(&shuffled) {
             hear(&mut items, *word);
         }
@@ -81,7 +81,8 @@ proptest! {
         }
     }
 
-    /// Of one process, the caller is told rising words; of another, only when it outranks the former.
+    /// Reported counters increase within a process, and another process is reported only if it outranks the previous
+    /// one.
     #[test]
     fn nobody_is_told_late_news(history in history(), picks in prop::collection::vec(any::<prop::sample::Index>(), 0..60)) {
         let mut items = Items::default();

@@ -19,24 +19,25 @@ use tokio::net::UdpSocket;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio_util::task::TaskTracker;
 
-/// Frames being sent at once.
+/// The maximum number of concurrent outgoing TCP frames.
 const MAX_SENDING: usize = 32;
 
-/// Open questions of ours.
+/// The maximum number of pending outgoing requests.
 const MAX_OPEN: usize = 1024;
 
-/// Datagrams that are read before a timer fires: whoever was frozen hears first, then judges.
+/// How many queued datagrams are read before timers fire, so that a process that was frozen sees its peers' packets
+/// before it times them out.
 const READ_FIRST: usize = 256;
 
-/// How old a view may get while nothing but signs of life comes in, and how soon one may follow another in large clusters.
+/// The maximum age of the view when there are no events. In large clusters, `LARGE_GAP` is also its minimum age.
 const REFRESH: Duration = Duration::from_secs(2);
 const LARGE: usize = 64;
 const LARGE_GAP: Duration = Duration::from_millis(50);
 
-/// How long a full socket may make us wait for one datagram.
+/// How long to wait for a full socket buffer to accept one datagram.
 const SEND_WAIT: Duration = Duration::from_millis(5);
 
-/// What callers want.
+/// A command from a `Gossip` handle to the event loop.
 pub(super) enum Command {
     Seeds(Vec<SocketAddr>),
     Keys(Keyring),
@@ -98,7 +99,7 @@ impl Run {
         }
     }
 
-    /// Runs until told to leave, or until nobody can tell any more.
+    /// Runs until a leave command arrives or all handles are dropped.
     pub(super) async fn until_stopped(
         mut self,
         mut commands: mpsc::Receiver<Command>,
@@ -156,8 +157,8 @@ impl Run {
         self.feed(Input::Datagram { from, bytes: Bytes::copy_from_slice(bytes) }).await;
     }
 
-    /// Errors of earlier sends are reported here on some systems. None of them is ours to solve, but a
-    /// lasting one must not make us spin.
+    /// Some systems report the errors of earlier sends here. They need no action, but a persistent one must not cause a
+    /// busy loop.
     async fn note_receive_error(&mut self, error: &io::Error) {
         tracing::debug!(%error, "failed to receive gossip datagram");
         tokio::time::sleep(Duration::from_millis(10)).await;
@@ -186,7 +187,7 @@ impl Run {
             self.open.insert(self.asked, answer);
             self.asked
         });
-        // An asker that does not wait for its number has given up.
+        // This fails only if the requester has given up.
         let _ = id.send(given);
     }
 
@@ -242,7 +243,7 @@ impl Run {
             }
             Event::Answer { from, id, body } => {
                 if let Some(answer) = self.open.remove(&id) {
-                    // An asker that gave up meanwhile does not mind.
+                    // This fails only if the requester has given up.
                     let _ = answer.send((from, body));
                 }
                 return;

@@ -16,20 +16,20 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-/// Open connections, in all and from one address.
+/// Limits on open incoming connections, in total and per address.
 const MAX_CONNECTIONS: usize = 128;
 const MAX_PER_ADDRESS: usize = 16;
 
-/// How long a connection may take to deliver its frame, or to take ours.
+/// How long a connection may take to transfer its frame, in either direction.
 const DEADLINE: Duration = Duration::from_secs(3);
 
-/// Frames that wait for the loop.
+/// The capacity of the event loop's queue of received frames.
 const MAX_WAITING: usize = 16;
 
-/// After the system refused a connection, for lack of descriptors perhaps.
+/// The delay after a failed `accept`, for example for lack of file descriptors.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Accepts connections until stopped, and gives the frames that arrive.
+/// Accepts connections until stopped, and returns the receiver for their frames.
 pub(super) fn accept(listener: TcpListener, tasks: &TaskTracker, stop: &CancellationToken) -> mpsc::Receiver<Bytes> {
     let (frames, arriving) = mpsc::channel(MAX_WAITING);
     let (tasks, stop) = (tasks.clone(), stop.clone());
@@ -55,7 +55,7 @@ pub(super) fn accept(listener: TcpListener, tasks: &TaskTracker, stop: &Cancella
     arriving
 }
 
-/// Reads one frame. Memory grows with what has arrived, not with what was announced.
+/// Reads one frame. The buffer grows with the bytes received, not with the announced length.
 async fn receive(mut stream: TcpStream, frames: mpsc::Sender<Bytes>) -> io::Result<()> {
     let len = stream.read_u32().await? as usize;
     if len > MAX_FRAME_BYTES {
@@ -69,7 +69,7 @@ async fn receive(mut stream: TcpStream, frames: mpsc::Sender<Bytes>) -> io::Resu
     frames.send(frame.into()).await.map_err(|_| io::ErrorKind::BrokenPipe.into())
 }
 
-/// Sends one frame on a connection of its own.
+/// Sends one frame on a new connection.
 pub(super) async fn send(to: SocketAddr, frame: Bytes) -> io::Result<()> {
     let sending = async {
         let mut stream = TcpStream::connect(to).await?;

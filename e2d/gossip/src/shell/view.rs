@@ -8,38 +8,38 @@ use crate::items::Item;
 use crate::peers::PeerStatus;
 use e2d_core::time::Moment;
 
-/// How many replacements, and how many clones, are remembered.
+/// How many replacements, and how many clones, the view retains.
 const MAX_REMEMBERED: usize = 64;
 
-/// A snapshot. Missing one loses nothing: the next tells the same and more.
+/// The gossip state at one point in time. Missing a view loses nothing, because the next one supersedes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct View {
-    /// When it was taken.
+    /// When the view was taken.
     pub at: Moment,
-    /// Who we are.
+    /// This process.
     pub me: Peer,
-    /// All peers but ourselves, by address.
+    /// All peers except this process, ordered by address.
     pub peers: Vec<PeerStatus>,
-    /// The latest word of each node on each topic, our own included.
+    /// Every node's latest item per topic, including this node's.
     pub items: Vec<Item>,
     /// The latest replacements of one process by another at the same address, oldest first.
     pub replaced: Vec<(Peer, Peer)>,
     /// Pairs of processes that claimed to be the same node at the same time, oldest first.
     pub cloned: Vec<(Peer, Peer)>,
-    /// What was counted.
+    /// The engine's counters.
     pub counters: Counters,
-    /// What the shell counted.
+    /// The transport's counters.
     pub shell: ShellCounters,
 }
 
-/// What the shell dropped since its start.
+/// What the transport has dropped since it started.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct ShellCounters {
-    /// Datagrams that the system would not take.
+    /// Datagrams that the operating system did not accept.
     pub unsent_datagrams: u64,
-    /// Frames for which too many connections were open.
+    /// Frames dropped because too many outgoing connections were open.
     pub unsent_frames: u64,
-    /// Questions that the caller did not take in time.
+    /// Incoming requests dropped because the caller's queue was full.
     pub untaken_questions: u64,
 }
 
@@ -58,7 +58,7 @@ impl View {
     }
 }
 
-/// What is told once, kept for those who look later.
+/// Retains one-time events so that later views include them.
 #[derive(Default)]
 pub(super) struct Remembered {
     replaced: Vec<(Peer, Peer)>,

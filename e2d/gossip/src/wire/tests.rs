@@ -53,7 +53,7 @@ fn the_bytes_of_version_1_never_change() {
     }
 }
 
-/// foca's packets are ours to keep stable, too.
+/// foca's encoding is part of the wire format, so it must stay stable too.
 #[test]
 fn the_bytes_of_swim_never_change() {
     let header = foca::Header {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Machines, their processes, and what each said last.
+/// A simulated cluster under random faults, with the last item that each machine published.
 struct Chaos {
     world: World,
     size: u32,
@@ -35,7 +35,7 @@ impl Chaos {
 
     fn restart(&mut self, n: u32) {
         self.frozen.remove(&n);
-        // Everybody knows two machines, so that nobody depends on one.
+        // Give each machine two seeds, so that none depends on a single other machine.
         let seeds = [(n + 1) % self.size, (n + 2) % self.size];
         self.world.start_as(n, self.nodes[&n], &ring(1, None), &seeds);
         self.last.remove(&n);
@@ -72,7 +72,7 @@ impl Chaos {
         }
     }
 
-    /// An eavesdropper plays back some of what it ever heard.
+    /// Replays 100 random captured packets, as an attacker could.
     fn replay(&mut self) {
         let tape = self.world.take_tape();
         for _ in 0..100 {
@@ -123,7 +123,8 @@ fn after_any_faults_all_are_together_and_agree() {
     }
 }
 
-/// Nobody is told words of one process out of order, nor twice unless they were confirmed or had ended.
+/// Asserts that no node reports a process's items out of order. An item may be reported again only when its origin
+/// confirms it, or after it was dropped.
 fn check_what_was_told(world: &World, seed: u64) {
     let mut told: BTreeMap<(BootId, NodeId, BootId), (u64, bool)> = BTreeMap::new();
     for seen in &world.seen {

@@ -1,5 +1,5 @@
 //! Tests restarts, replacements, address changes and clones: a new process supersedes the old one immediately and
-//! permanently (C18).
+//! permanently.
 
 use crate::world::{World, addr, millis, ring};
 use bytes::Bytes;
@@ -76,7 +76,8 @@ fn a_process_that_died_long_ago_comes_back_at_once() {
     world.until("back", millis(100), |w| ALL[..2].iter().all(|n| w.sees(*n, new)));
 }
 
-/// The first to answer remembers nothing: what the second remembers must still be displaced.
+/// The first peer to reply has no record of the old bump. The new process must still exceed the one that the second
+/// peer has.
 #[test]
 fn an_old_bump_that_only_some_remember_is_exceeded() {
     for seed in 0..20 {
@@ -136,12 +137,12 @@ fn a_cloned_machine_is_told_to_everybody_and_does_not_escalate() {
     }
 }
 
-/// Only whoever answers at an address can be a successor there; to say so is not enough.
+/// A process can replace another only by responding at its address. Merely advertising the address is not enough.
 #[test]
 fn a_process_that_advertises_the_address_of_another_harms_nobody() {
     let mut world = three(8);
     let real = world.engine(2).me();
-    // The others know the liar's true place, too, and it knows them.
+    // The other nodes also have the impostor's real address as a seed, and it has theirs.
     let liar = world.start_advertising(9, addr(2), 99, &ring(1, None), &ALL);
     world.alias(8, 2);
     for n in ALL {

@@ -1,4 +1,4 @@
-//! Tests that items propagate quickly and reliably, and that stale updates never win (B7, C12, C13, T11).
+//! Tests that items propagate quickly and reliably, and that stale updates never win.
 
 use crate::world::{World, millis, ring};
 use bytes::Bytes;
@@ -75,7 +75,7 @@ fn what_cannot_be_published_is_refused() {
     assert_eq!(world.engine(0).items().count(), 8);
 }
 
-/// B7: a restarting process counted as running until its first broadcast.
+/// A restarted process must not appear to be in its old state until it first publishes.
 #[test]
 fn the_words_of_a_process_end_when_the_next_one_is_seen() {
     let mut world = cluster(4, 3);
@@ -103,7 +103,7 @@ fn late_news_never_overrides_fresh_news() {
         let mut world = cluster(seed, 4);
         world.publish(0, 0, "old");
         world.run(SECOND);
-        // Two of them miss the fresh word, of the same process or of the next one, and go on telling the old.
+        // Two nodes miss the update, which comes from the same or a restarted process, and keep offering the old item.
         world.part(&[0, 1], &[2, 3]);
         if seed % 2 == 0 {
             world.start(0, &[1]);
@@ -132,7 +132,7 @@ fn the_words_of_the_dead_are_kept_for_ten_minutes_and_never_come_back() {
     world.run(SECOND);
     world.kill(2);
     world.run(SECOND * 300);
-    // Newcomers are told, with the age: they do not start the ten minutes anew.
+    // A joining node receives the item with its age, so the ten minutes do not start over.
     world.start(1, &[0]);
     world.until("told", SECOND * 2, |w| w.all_have(3, 0, "last words"));
     world.run(SECOND * 290);

@@ -99,7 +99,7 @@ fn a_frozen_node_rejoins_by_itself_and_accuses_nobody() {
     }
 }
 
-/// A suspicion that slept gives its time to answer, and not the time of the sleep.
+/// The time that a node spends frozen does not count toward the suspicion timeouts of its peers.
 #[test]
 fn who_was_suspected_before_a_freeze_may_still_answer_after_it() {
     for seed in 0..10 {
@@ -121,7 +121,7 @@ fn who_was_suspected_before_a_freeze_may_still_answer_after_it() {
     }
 }
 
-/// What a ten-second timeout on top of gossip rests on (T3).
+/// A 10 s health check timeout on top of gossip relies on this (T3).
 #[test]
 fn no_frozen_node_is_held_dead_for_long_after_it_thaws() {
     for seed in 0..3 {
@@ -189,7 +189,7 @@ fn a_link_cut_in_one_direction_kills_nobody_while_a_third_sees_both() {
     }
 }
 
-/// foca stops its timers when it changes its identity, until it hears somebody.
+/// After an identity change, foca stops its timers until it receives a packet.
 #[test]
 fn a_node_that_is_cut_off_right_after_a_renewal_still_notices() {
     let mut world = World::new(3);

@@ -1,4 +1,4 @@
-//! Tests replays, unauthenticated senders, forgeries and key rotation (S18, S22, D1).
+//! Tests replays, unauthenticated senders, forgeries and key rotation (S18, S22).
 
 use crate::world::{Packet, World, addr, millis, ring};
 use bytes::Bytes;
@@ -9,12 +9,12 @@ use std::time::Duration;
 const SECOND: Duration = Duration::from_secs(1);
 const ALL: [u32; 3] = [0, 1, 2];
 
-/// Everything that a caller can see of an engine, but for its counters.
+/// Returns all of an engine's public state except its counters.
 fn knowledge(world: &World, n: u32) -> (Vec<PeerStatus>, Vec<Item>) {
     (world.engine(n).peers().collect(), world.engine(n).items().collect())
 }
 
-/// A cluster that lived through everything that makes packets, and the tape of it.
+/// Runs a cluster through every activity that sends packets, and returns it with the captured packets.
 fn recorded(seed: u64) -> (World, Vec<Packet>) {
     let mut world = World::new(seed);
     world.tape = Some(Vec::new());
@@ -31,7 +31,7 @@ fn recorded(seed: u64) -> (World, Vec<Packet>) {
     world.thaw(1);
     world.run(SECOND * 5);
     let tape = world.take_tape();
-    // What is still under way arrives.
+    // Let the packets in flight arrive.
     world.run(SECOND);
     assert!(tape.len() > 200 && tape.iter().any(|packet| packet.via == Via::Stream));
     (world, tape)
@@ -59,7 +59,7 @@ fn a_tape_played_to_the_running_changes_nothing() {
     }
 }
 
-/// A packet is for one process: another one, which has not seen its counter, does not take it.
+/// A packet is addressed to one process. Another process rejects it, even though it has not seen the counter.
 #[test]
 fn a_tape_played_to_others_changes_nothing() {
     let (mut world, tape) = recorded(1);
@@ -78,8 +78,8 @@ fn a_tape_played_to_others_changes_nothing() {
     assert!(world.is_whole());
 }
 
-/// S18: somebody on the way copies a fresh hello to another node than it was meant for. Whoever it was meant for may know the
-/// way better, be silent until later, or not be known to the other: questions to it reach it all the same.
+/// S18: an on-path attacker copies a fresh hello to a different node. Requests must still reach the intended node, even
+/// if it starts later and the other node does not know it.
 #[test]
 fn a_hello_brought_to_another_turns_no_question_away() {
     for seed in 0..5 {
@@ -129,7 +129,7 @@ fn a_tape_played_to_the_restarted_changes_nothing() {
     }
 }
 
-/// The peer is dead and its session is forgotten: its old packets must not raise it.
+/// Old packets must not resurrect a dead peer whose session has expired.
 #[test]
 fn a_tape_of_the_dead_played_after_their_session_is_forgotten_changes_nothing() {
     let (mut world, tape) = recorded(1);

@@ -15,7 +15,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::net::SocketAddr;
 use std::time::Duration;
 
-/// Where the `n`th machine listens.
+/// Returns the address of machine `n`.
 pub fn addr(n: u32) -> SocketAddr {
     let [_, a, b, c] = n.to_be_bytes();
     SocketAddr::from(([10, a, b, c], 7980))
@@ -30,7 +30,7 @@ pub fn millis(n: u64) -> Duration {
     Duration::from_millis(n)
 }
 
-/// A packet on its way, or seen by an eavesdropper.
+/// A packet in flight or in a capture.
 #[derive(Clone)]
 pub struct Packet {
     pub from: SocketAddr,
@@ -41,10 +41,10 @@ pub struct Packet {
 
 struct Process {
     engine: Engine,
-    /// The world's time at which this process's clock would show zero may lie before its start.
+    /// The offset of this process's clock from simulation time, in microseconds.
     clock_ahead: u64,
     wake: Option<(u64, u64)>,
-    /// What arrives while it is frozen.
+    /// `Some` while the process is frozen, holding the packets that arrive meanwhile.
     frozen: Option<Vec<Packet>>,
 }
 
@@ -53,12 +53,12 @@ enum Happening {
     Wake(SocketAddr),
 }
 
-/// An event, when and at whom.
+/// An engine event, with the time and the node that reported it.
 #[derive(Debug, Clone)]
 pub struct Seen {
     pub at: Duration,
     pub by: SocketAddr,
-    /// The process that saw it.
+    /// The process that reported it.
     pub boot: BootId,
     pub event: Event,
 }
@@ -69,18 +69,18 @@ pub struct World {
     queue: BTreeMap<(u64, u64), Happening>,
     processes: BTreeMap<SocketAddr, Process>,
     cuts: BTreeSet<(SocketAddr, SocketAddr)>,
-    /// Addresses that lead to a machine which advertises another one.
+    /// Extra addresses at which a machine is reachable, mapped to its advertised address.
     aliases: BTreeMap<SocketAddr, SocketAddr>,
     rng: ChaCha8Rng,
-    /// Which part of the datagrams is lost.
+    /// The fraction of datagrams that are lost.
     pub loss: f64,
-    /// One way, in microseconds.
+    /// The range of one-way latencies, in microseconds.
     pub latency: std::ops::Range<u64>,
     pub timing: Timing,
-    /// What an eavesdropper has recorded, if one listens.
+    /// If `Some`, every packet sent is appended here.
     pub tape: Option<Vec<Packet>>,
     pub seen: Vec<Seen>,
-    /// Whether `seen` is kept.
+    /// Whether events are recorded in `seen`.
     pub keep_seen: bool,
     pub packets: u64,
     pub bytes: u64,
@@ -119,22 +119,22 @@ impl World {
         self.rng.random_range(0..below)
     }
 
-    /// Sums up everything that was sent and told, in order.
+    /// Returns a hash of all packets and events so far, in order.
     pub fn trace(&self) -> u64 {
         self.trace.finish()
     }
 
-    /// Starts machine `n` with node id `n` under the usual key.
+    /// Starts machine `n` with node ID `n + 1` and the default key.
     pub fn start(&mut self, n: u32, seeds: &[u32]) -> Peer {
         self.start_as(n, u64::from(n) + 1, &ring(1, None), seeds)
     }
 
-    /// Starts a process at the address of machine `n`; whatever ran there before is gone.
+    /// Starts a process at the address of machine `n`, killing any previous one.
     pub fn start_as(&mut self, n: u32, node: u64, keys: &Keyring, seeds: &[u32]) -> Peer {
         self.start_advertising(n, addr(n), node, keys, seeds)
     }
 
-    /// Starts a process that says that it is reached elsewhere.
+    /// Starts a process on machine `n` that advertises `as_addr`.
     pub fn start_advertising(&mut self, n: u32, as_addr: SocketAddr, node: u64, keys: &Keyring, seeds: &[u32]) -> Peer {
         self.kill(n);
         let peer = Peer { node: NodeId(node), boot: BootId(self.rng.next_u64().max(1)), addr: as_addr };
@@ -154,14 +154,14 @@ impl World {
         }
     }
 
-    /// Stops the process without ending it.
+    /// Pauses the process, as SIGSTOP would.
     pub fn freeze(&mut self, n: u32) {
         let process = self.processes.get_mut(&addr(n)).unwrap();
         process.frozen = Some(Vec::new());
         process.wake.take().map(|key| self.queue.remove(&key));
     }
 
-    /// Lets it run on: first it reads what has arrived, as the shell does.
+    /// Resumes a frozen process. It reads the queued packets before its timers fire, as the real event loop does.
     pub fn thaw(&mut self, n: u32) {
         let late = self.processes.get_mut(&addr(n)).unwrap().frozen.take().unwrap();
         for packet in late {
@@ -170,7 +170,7 @@ impl World {
         self.give(n, Input::Tick);
     }
 
-    /// Cuts one direction.
+    /// Cuts a link in one direction.
     pub fn cut(&mut self, from: u32, to: u32) {
         self.cuts.insert((addr(from), addr(to)));
     }
@@ -183,7 +183,7 @@ impl World {
         }
     }
 
-    /// Lets `n` be reached at the address of `alias`, too. Its own packets come from where it advertises.
+    /// Makes machine `n` also reachable at the address of `alias`. Its packets still come from its advertised address.
     pub fn alias(&mut self, alias: u32, n: u32) {
         self.aliases.insert(addr(alias), addr(n));
     }
@@ -234,7 +234,7 @@ impl World {
         }
     }
 
-    /// Puts a packet on the wire.
+    /// Sends a packet through the simulated network, with its latency, loss and cuts.
     pub fn carry(&mut self, packet: Packet) {
         self.packets += 1;
         self.bytes += packet.bytes.len() as u64;
@@ -245,20 +245,20 @@ impl World {
         if is_lost || self.cuts.contains(&(packet.from, packet.to)) {
             return;
         }
-        // A stream takes two more trips to open.
+        // The TCP handshake adds two one-way trips.
         let trips = if packet.via == Via::Stream { 3 } else { 1 };
         let at = self.now + (0..trips).map(|_| self.rng.random_range(self.latency.clone())).sum::<u64>();
         self.seq += 1;
         self.queue.insert((at, self.seq), Happening::Arrival(packet));
     }
 
-    /// What was recorded since `tape` was put in.
+    /// Stops capturing and returns the captured packets.
     pub fn take_tape(&mut self) -> Vec<Packet> {
         self.tape.take().unwrap_or_default()
     }
 
-    /// Hands a packet over at once, as an attacker on the receiver's network would, and gives what the
-    /// receiver sends in return.
+    /// Delivers a packet immediately, as an attacker on the receiver's network could. Returns the packets sent in
+    /// response.
     pub fn inject(&mut self, packet: Packet) -> Vec<Packet> {
         let tape = self.tape.replace(Vec::new());
         self.arrive(packet);
@@ -284,7 +284,7 @@ impl World {
         self.now = end;
     }
 
-    /// Runs until `done`, and gives how long that took; panics with what is seen after `limit`.
+    /// Runs until `done` holds, and returns the elapsed time. Panics with a state report after `limit`.
     pub fn until(&mut self, what: &str, limit: Duration, done: impl Fn(&Self) -> bool) -> Duration {
         let start = self.now;
         self.run_while(start + limit.as_micros() as u64, |world| !done(world));
@@ -303,18 +303,18 @@ impl World {
         }
     }
 
-    /// How `viewer` holds whoever is at the address of `n`.
+    /// Returns the state that `viewer` has for the address of machine `n`.
     pub fn state(&self, viewer: u32, n: u32) -> Option<State> {
         self.engine(viewer).peers().find(|status| status.peer.addr == addr(n)).map(|status| status.state)
     }
 
-    /// Whether `viewer` has exactly this process alive.
+    /// Returns whether `viewer` considers exactly this process alive.
     pub fn sees(&self, viewer: u32, peer: Peer) -> bool {
         let mut peers = self.engine(viewer).peers();
         self.is_running(viewer) && peers.any(|status| status.peer == peer && status.state != State::Down)
     }
 
-    /// Whether all running processes have all running processes alive, and nobody else.
+    /// Returns whether every running process considers exactly the running processes alive.
     pub fn is_whole(&self) -> bool {
         let running: BTreeSet<Peer> = self.processes.values().map(|process| process.engine.me()).collect();
         self.processes.values().all(|process| {
@@ -325,13 +325,13 @@ impl World {
         })
     }
 
-    /// What `viewer` has as the word of node `node` on `topic`.
+    /// Returns the body of the item that `viewer` has for `node` and `topic`.
     pub fn word(&self, viewer: u32, node: u64, topic: u8) -> Option<String> {
         let item = self.engine(viewer).item(NodeId(node), topic)?;
         Some(String::from_utf8_lossy(&item.body).into_owned())
     }
 
-    /// Whether everybody has this word.
+    /// Returns whether every running process has this item.
     pub fn all_have(&self, node: u64, topic: u8, body: &str) -> bool {
         self.processes.values().all(|process| {
             let item = process.engine.item(NodeId(node), topic);
@@ -339,12 +339,12 @@ impl World {
         })
     }
 
-    /// The moments at which `viewer` saw an event.
+    /// Returns the times at which `viewer` reported a matching event.
     pub fn times(&self, viewer: u32, is_it: impl Fn(&Event) -> bool) -> Vec<Duration> {
         self.seen.iter().filter(|seen| seen.by == addr(viewer) && is_it(&seen.event)).map(|seen| seen.at).collect()
     }
 
-    /// For how long, at most, anybody held somebody dead who then turned out to live.
+    /// Returns the longest time that any node marked a peer down that then came back as the same process.
     pub fn longest_false_death(&self) -> Duration {
         let mut down = BTreeMap::new();
         let mut longest = Duration::ZERO;
@@ -374,7 +374,7 @@ impl World {
     }
 }
 
-/// The value below which `part` of the samples lie.
+/// Returns a quantile of the samples. `part` is between 0 and 1.
 pub fn quantile(samples: &[Duration], part: f64) -> Duration {
     let mut sorted = samples.to_vec();
     sorted.sort_unstable();
