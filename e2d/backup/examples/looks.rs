@@ -15,7 +15,7 @@ use std::io::{self, Write as _};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-/// How many archives are kept.
+/// Maximum number of snapshots that the reader tracks.
 const MAX_ARCHIVES: usize = 5000;
 
 type Outcome<T> = Result<T, Box<dyn Error>>;
@@ -45,7 +45,7 @@ async fn main() -> Outcome<()> {
     report("again", looks, &start)
 }
 
-/// What was spent until a moment.
+/// A sample of the wall clock and of this process's CPU time.
 struct Cost {
     at: Instant,
     cpu_ms: f64,
@@ -54,7 +54,8 @@ struct Cost {
 impl Cost {
     fn now() -> Outcome<Self> {
         let usage = std::fs::read_to_string("/proc/self/stat")?;
-        // The 14th and 15th field of proc_pid_stat(5), counted behind the name, in hundredths of a second.
+        // `utime` and `stime`, in hundredths of a second: fields 14 and 15 of proc_pid_stat(5). The command name may
+        // contain spaces, so count from its end.
         let fields = usage.rsplit(')').next().unwrap_or_default().split_ascii_whitespace().skip(11).take(2);
         let ticks: f64 = fields.filter_map(|field| field.parse::<f64>().ok()).sum();
         Ok(Self { at: Instant::now(), cpu_ms: ticks * 10.0 })
@@ -75,7 +76,7 @@ fn report(how: &str, looks: u32, start: &Cost) -> Outcome<()> {
     Ok(())
 }
 
-/// One archive of a few bytes, and the record of its check.
+/// Writes a tiny snapshot and its verification result.
 fn fill(folder: &Utf8Path, revision: i64) -> Outcome<()> {
     let extent = Extent { size_bytes: 512, sha256: Digest([0; 32]) };
     let manifest = Manifest {

@@ -88,7 +88,8 @@ async fn fetch(store: &Arc<dyn Store>, file: &Utf8Path) -> Outcome<u64> {
 fn report(step: &str, bytes: u64, start: Instant) -> Outcome<()> {
     let wall = start.elapsed().as_secs_f64();
     let usage = std::fs::read_to_string("/proc/self/stat")?;
-    // The 14th and 15th field of proc_pid_stat(5), counted behind the name, in hundredths of a second.
+    // `utime` and `stime`, in hundredths of a second: fields 14 and 15 of proc_pid_stat(5). The command name may
+    // contain spaces, so count from its end.
     let fields: Vec<&str> = usage.rsplit(')').next().unwrap_or_default().split_ascii_whitespace().collect();
     let ticks: f64 = fields.iter().skip(11).take(2).filter_map(|field| field.parse::<f64>().ok()).sum();
     let status = std::fs::read_to_string("/proc/self/status")?;
@@ -104,7 +105,7 @@ fn report(step: &str, bytes: u64, start: Instant) -> Outcome<()> {
     Ok(())
 }
 
-/// A stream that passes for a snapshot: pages of text with much that repeats, and the digest at the end.
+/// A synthetic etcd snapshot stream: pages of repetitive text, followed by the SHA-256 trailer.
 struct Stream {
     left_bytes: u64,
     state: u64,

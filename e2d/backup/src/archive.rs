@@ -1,8 +1,8 @@
-//! Snapshots (full backups of one member) in a backup store. Storage paths and the API call them archives.
+//! Snapshots (full backups of one member) in a backup store. Storage paths and some field names call them archives.
 //!
-//! See `docs/design/adr/0006-snapshot-format.md` for the format. The data object is written first, then an immutable
-//! manifest, then the latest verification result. A snapshot exists only with a manifest, and counts only once
-//! verified as `sound` (S15).
+//! See `docs/adr/0006-archive-format.md` for the format. The data object is written first, then an immutable manifest,
+//! then the latest verification result. A snapshot exists only with a manifest, and counts only once verified as
+//! `sound` (S15).
 //!
 //! * [`write()`] uploads etcd's snapshot stream, using [`encode`].
 //! * [`fetch`] downloads a snapshot to a file, using [`decode`].
@@ -39,17 +39,16 @@ pub use write::{Statement, WriteError, write};
 
 use e2d_core::id::ArchiveId;
 
-/// An archive whose manifest was read.
+/// A stored snapshot, identified by its parsed manifest.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Archive {
-    /// The digest of the manifest's bytes.
+    /// The SHA-256 of the manifest's stored bytes.
     pub id: ArchiveId,
-    /// What the manifest says.
     pub manifest: Manifest,
 }
 
 impl Archive {
-    /// Where it lies.
+    /// Returns the name that the snapshot's object keys derive from.
     #[must_use]
     pub fn name(&self) -> ArchiveName {
         self.manifest.name()

@@ -21,58 +21,50 @@ use page::Page;
 use std::collections::BTreeMap;
 use std::io::{self, Read, Seek, SeekFrom};
 
-/// How many pages may lie between a bucket's root and a leaf, both included. A tree of 8 GiB has 5.
+/// Maximum number of pages on the path from a bucket's root to a leaf, inclusive. An 8 GiB tree has 5.
 pub const MAX_DEPTH: usize = 16;
-/// The most top-level buckets that are read. etcd has 10.
+/// Maximum number of top-level buckets. etcd has 10.
 const MAX_BUCKETS: usize = 64;
-/// The largest bucket that lies in its parent's page, in bytes. bbolt moves it out at a quarter page.
+/// Maximum size of a bucket stored inline in its parent's page. bbolt itself inlines up to a quarter of a page.
 const MAX_INLINE_BYTES: u64 = 64 * 1024;
 
-/// Why a file cannot be read as a bolt file. Nothing was changed; reading never does.
 #[derive(Debug, thiserror::Error)]
 pub enum BoltError {
-    /// The file itself cannot be read.
     #[error("cannot read the bbolt file")]
     Io(#[from] io::Error),
     /// There is no valid meta page.
     #[error("not a bbolt file: {0}")]
     NotBolt(&'static str),
-    /// The file ends before its last page.
     #[error("file is truncated: found {actual_bytes} bytes, expected {needed_bytes}")]
     Truncated {
-        /// The file's size.
         actual_bytes: u64,
-        /// What the meta page says.
+        /// The size according to the meta page.
         needed_bytes: u64,
     },
-    /// A page is not what it has to be.
+    /// A page is corrupt.
     #[error("page {page}: {what}")]
     Page {
-        /// The page's number; 0 for one that lies inside another.
+        /// The page ID, or 0 for an inline page.
         page: u64,
-        /// The rule that it breaks.
+        /// The violated rule.
         what: &'static str,
     },
-    /// A value is larger than the caller is ready to read.
     #[error("page {page}: value of {size_bytes} bytes exceeds the limit of {limit_bytes}")]
     TooLarge {
-        /// The page's number.
         page: u64,
-        /// The value's size.
         size_bytes: u64,
-        /// The caller's limit.
         limit_bytes: u64,
     },
 }
 
-/// A bolt file, opened for reading.
+/// A bbolt file, opened for reading.
 #[derive(Debug)]
 pub struct Bolt<R> {
     file: R,
     meta: Meta,
 }
 
-/// Where a bucket's tree begins.
+/// The root of a bucket's B+tree.
 #[derive(Clone, Debug)]
 pub struct Bucket(Root);
 
@@ -83,8 +75,8 @@ enum Root {
 }
 
 impl<R: Read + Seek> Bolt<R> {
-    /// Opens a file by its newest valid meta page. What follows its last page is ignored, such as the
-    /// digest at the end of an etcd snapshot.
+    /// Opens a file at its newest valid meta page. Data after the last page, such as the SHA-256 trailer of an etcd
+    /// snapshot, is ignored.
     pub fn open(mut file: R) -> Result<Self, BoltError> {
         let actual_bytes = file.seek(SeekFrom::End(0))?;
         let meta = meta::newest(&mut file)?;
@@ -95,15 +87,14 @@ impl<R: Read + Seek> Bolt<R> {
         Ok(Self { file, meta })
     }
 
-    /// What the meta page says.
     #[must_use]
     pub fn meta(&self) -> &Meta {
         &self.meta
     }
 
-    /// The top-level buckets by name.
+    /// Returns the top-level buckets by name.
     ///
-    /// `reached` marks the pages that were read, and fails if one of them was marked before.
+    /// Marks each page that it reads in `reached`, and fails if one was already marked.
     pub fn buckets(&mut self, reached: &mut Reached) -> Result<BTreeMap<Vec<u8>, Bucket>, BoltError> {
         let values = self.bucket_values(reached)?;
         values.into_iter().map(|(name, value)| Ok((name, Bucket::parse(&value)?))).collect()
@@ -129,7 +120,8 @@ impl<R: Read + Seek> Bolt<R> {
 }
 
 impl Bucket {
-    /// A bucket's value in its parent: the root page and a counter, then the page itself if that is 0.
+    /// Parses a bucket's value in its parent: the root page ID and a sequence number, followed by an inline page if the
+    /// ID is 0.
     fn parse(value: &[u8]) -> Result<Self, BoltError> {
         let wrong = BoltError::Page { page: 0, what: "bucket has no root page" };
         let Some((root, rest)) = value.split_first_chunk::<8>() else { return Err(wrong) };
@@ -141,7 +133,7 @@ impl Bucket {
     }
 }
 
-/// The pages that were read so far, one bit each.
+/// A bitmap of the pages visited so far, to detect cycles and shared pages.
 #[derive(Clone, Debug)]
 pub struct Reached {
     bits: Vec<u64>,
@@ -149,14 +141,14 @@ pub struct Reached {
 }
 
 impl Reached {
-    /// None of a file's pages.
+    /// Creates an empty bitmap for a file.
     #[must_use]
     pub fn none(meta: &Meta) -> Self {
-        // The file is as long as its pages, so their number is bounded by what is really there.
+        // `Bolt::open` has checked the page count against the file size, which bounds this allocation.
         Self { bits: vec![0; (meta.pages / 64 + 1) as usize], pages: meta.pages }
     }
 
-    /// How many pages were reached, besides the two meta pages.
+    /// Returns the number of visited pages, excluding the two meta pages.
     #[must_use]
     pub fn count(&self) -> u64 {
         self.bits.iter().map(|word| u64::from(word.count_ones())).sum()

@@ -21,92 +21,86 @@ use objects::Objects;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// The most archives that are read once. Retention keeps some 300 of them.
+/// Maximum number of snapshots in one catalogue read. Retention keeps about 300.
 pub(crate) const MAX_ARCHIVES: usize = 20_000;
-/// How many archives that cannot be restored may be newer than the newest that can.
+/// Maximum number of unusable snapshots to skip when searching for the newest usable one.
 const MOST_PASSED_OVER: usize = 16;
 
-/// What a store holds, besides the lineage object.
+/// The backups in a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Contents {
-    /// The archives whose manifest is good and whose data has the right size, oldest epoch and revision
-    /// first.
+    /// Snapshots with a valid manifest and data of the right size, sorted by ascending epoch and revision.
     pub archives: Vec<Listed>,
-    /// What has a manifest and cannot be restored.
+    /// Snapshots that have a manifest but cannot be restored.
     pub damaged: Vec<Damaged>,
-    /// Archives that this version, or this user, cannot read, and which may be good.
+    /// Snapshots that this version or this user cannot read. They may be intact.
     pub unreadable: Vec<Unreadable>,
-    /// What has data and no manifest: being written now, or left by a writer that died.
+    /// Snapshots without a manifest: uploads in progress, or left by a crashed writer.
     pub incomplete: Vec<ArchiveName>,
-    /// How many archives there are besides, all of them older than these: more than the reader keeps.
+    /// The number of older snapshots omitted because of the reader's limit.
     pub left_out: usize,
-    /// Backups of the program before. At most 1000 are named.
+    /// Go e2d's backups, up to 1000.
     pub old: Vec<Entry>,
-    /// Other objects in the folder of archives. At most 1000 are named.
+    /// Unrecognized objects under the snapshot prefix, up to 1000.
     pub foreign: Vec<Key>,
-    /// How far segments lead on, from the newest archives of the newest clusters.
+    /// The revisions that deltas cover, starting from the newest snapshots of the most recent etcd clusters.
     pub ways: BTreeMap<Stream, Way>,
-    /// Whether there are segments and no archive at all.
+    /// Whether the store has deltas but no snapshot.
     pub has_only_segments: bool,
 }
 
-/// Where segments lead without a gap.
+/// A range of revisions that deltas cover without a gap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Way {
-    /// From here.
+    /// The revision of the snapshot that the range starts from.
     pub from: Revision,
-    /// To here.
+    /// The last revision covered.
     pub reaches: Revision,
     /// When the last delta was written, in Unix time; `None` without deltas.
     pub written_at: Option<i64>,
 }
 
-/// An archive and how much it is trusted.
+/// A restorable snapshot and its verification status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Listed {
-    /// What its manifest says.
     pub archive: Archive,
-    /// The record of its last read-back, which says *sound*; `None` if there is none, or a drill found fault with the archive (S15).
+    /// The latest verification result, which is *sound*. `None` if there is none or a restore drill failed (S15).
     pub verified: Option<Check>,
-    /// The last drill with it.
+    /// The latest restore drill of this snapshot.
     pub drill: Option<Drill>,
-    /// Why that record cannot be read, for people, if it is there and cannot: then nobody knows what it says, and
-    /// it counts for nothing.
+    /// The error, if a verification result exists but cannot be read. The snapshot then counts as unverified.
     pub unread: Option<String>,
 }
 
 impl Listed {
-    /// Whose changes follow it.
+    /// Returns the delta stream that continues this snapshot.
     #[must_use]
     pub fn stream(&self) -> Stream {
         Stream { epoch: self.archive.manifest.epoch, cluster: self.archive.manifest.cluster_id }
     }
 }
 
-/// What has a manifest and cannot be restored.
+/// A snapshot that has a manifest but cannot be restored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Damaged {
-    /// Where it lies.
     pub name: ArchiveName,
-    /// What its manifest says, where that could be read: then it can be read back once more.
+    /// The snapshot, if its manifest is valid. It can then be verified again.
     pub archive: Option<Box<Archive>>,
-    /// Why, for people.
     pub reason: String,
 }
 
-/// An archive that this version, or this user, cannot read.
+/// A snapshot that this version or this user cannot read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unreadable {
-    /// Where it lies.
     pub name: ArchiveName,
-    /// Whose it is, where that much can be read.
+    /// `None` if the manifest cannot be read either.
     pub lineage: Option<LineageId>,
-    /// Why, for people.
     pub reason: String,
 }
 
 impl Contents {
-    /// What there is besides restorable archives that is, or was, a backup, or lies where backups belong.
+    /// Classifies everything other than restorable snapshots: unusable or partial backups, Go e2d's backups, and
+    /// unrecognized objects under the snapshot prefix.
     #[must_use]
     pub fn others(&self) -> Others {
         let remains = self.damaged.iter().map(|damaged| damaged.name);
@@ -118,9 +112,11 @@ impl Contents {
         remains.max().unwrap_or_default().max(if is_lost { Others::Ours } else { old })
     }
 
-    /// The newest revision that can be had from an archive: its own, or where the segments behind it lead. Of those that are older than the newest
-    /// verified one it is not known, and theirs is the answer. If a newer snapshot is damaged, the three newest remaining ones are followed.
-    /// Nothing follows what was made of a sealed disk.
+    /// Returns the latest revision that can be restored from a snapshot and its deltas.
+    ///
+    /// Deltas are followed from the newest verified snapshot or, if a newer one is damaged, from the three newest
+    /// remaining ones. For older snapshots this returns their own revision. So it does for the snapshot of a sealed
+    /// disk, which no delta continues.
     #[must_use]
     pub fn reaches(&self, listed: &Listed) -> Revision {
         let own = listed.revision();
@@ -131,21 +127,22 @@ impl Contents {
         way.map_or(own, |way| way.reaches.max(own))
     }
 
-    /// Finds an archive by its digest.
     #[must_use]
     pub fn find(&self, id: ArchiveId) -> Option<&Listed> {
         self.archives.iter().find(|listed| listed.archive.id == id)
     }
 }
 
-/// Reads the catalogue once: one manifest and one record for each archive, 16 archives at a time. Of more than
-/// 20 000 archives the newest are read.
+/// Reads the catalogue once. Fetches each snapshot's manifest and verification result, 16 snapshots at a time, for the
+/// newest 20,000 snapshots.
 pub async fn read(store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
     Reader::new(store.clone(), keys.clone(), MAX_ARCHIVES).read().await
 }
 
-/// The newest archive of a cluster's epoch that can be restored, whether it was read back or not. What is unfinished,
-/// damaged or another cluster's is passed over, up to 16 times. And the damaged ones of this cluster that are newer, newest first.
+/// Returns the newest restorable snapshot of an epoch, verified or not, and this lineage's newer damaged ones, newest
+/// first.
+///
+/// Skips up to 16 snapshots that are incomplete, damaged or from another lineage.
 pub async fn newest(
     store: &dyn Store,
     keys: &Keys,

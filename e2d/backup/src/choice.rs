@@ -12,73 +12,66 @@ use e2d_core::id::{ArchiveId, Epoch, LineageId, Revision};
 use e2d_core::lineage::is_fenced;
 use std::fmt;
 
-/// What is to be restored.
+/// The criteria for selecting a snapshot to restore.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wanted {
-    /// The logical cluster.
     pub lineage: LineageId,
-    /// The epoch that ends. Its own archives come first.
+    /// The epoch that the restore ends. Its snapshots are preferred to those of older epochs.
     pub epoch: Epoch,
-    /// What this epoch itself was restored from, and so on ([`e2d_core::lineage::Lineage::bounds`]): of older epochs, nothing
-    /// newer is its past (S16).
+    /// The revisions at which earlier epochs were restored ([`e2d_core::lineage::Lineage::bounds`]). A snapshot of an
+    /// older epoch beyond its bound is not part of this cluster's history (S16).
     pub bounds: Vec<(Epoch, Revision)>,
-    /// The archives that the lineage object names ([`e2d_core::lineage::Lineage::named`]), if there is one: of those that were made of sealed disks no
-    /// others count.
+    /// The snapshots that the lineage object references ([`e2d_core::lineage::Lineage::named`]), if that object exists.
+    /// A snapshot of a sealed disk is eligible only if it is among them.
     pub named: Option<Vec<ArchiveId>>,
-    /// Whether an archive that nobody has read back may be chosen when there is no other.
+    /// Whether an unverified snapshot may be selected as a last resort.
     pub trust: Trust,
 }
 
-/// Which archives may be chosen.
+/// Which snapshots may be selected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trust {
-    /// Those whose last read-back found them sound.
+    /// Only those whose latest verification found them sound.
     Verified,
-    /// Those, and if there is none, one that nobody has read back yet.
+    /// An unverified snapshot too, if no verified one is eligible.
     PreferVerified,
 }
 
-/// The outcome.
+/// The result of selecting a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Choice<'a> {
-    /// The archive, if there is one.
     pub chosen: Option<&'a Listed>,
-    /// What is newer than the chosen one and was passed over, newest first; everything, if none was
-    /// chosen.
+    /// Skipped snapshots that are newer than the selected one, newest first. Includes all if none was selected.
     pub passed_over: Vec<PassedOver>,
 }
 
-/// What was not chosen.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PassedOver {
-    /// Where it lies.
     pub name: ArchiveName,
-    /// Its digest, where its manifest could be read.
+    /// `None` for a damaged, unreadable or incomplete snapshot.
     pub id: Option<ArchiveId>,
-    /// Why.
     pub why: Why,
 }
 
-/// Why an archive was not chosen.
+/// Why a snapshot was not selected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Why {
-    /// It belongs to another logical cluster.
     OtherLineage(LineageId),
-    /// It was taken in a later epoch than the one that ends.
+    /// It was taken in a later epoch than the one that the restore ends.
     LaterEpoch,
-    /// It was taken in an earlier epoch, and holds more than the epoch that ends was restored from.
+    /// It was taken in an earlier epoch, after the revision at which that epoch was restored.
     Fenced,
-    /// It was made of a sealed disk, and the epoch went on without its last entries.
+    /// It was made from a sealed disk, and the epoch then resumed without its last Raft entries.
     Outlived,
-    /// Nobody has read it back yet. A check may change that.
+    /// It has not been verified yet.
     Unverified,
-    /// What was found when it was read back cannot be read. A check may change that.
+    /// Its verification result cannot be read. Verifying it again may fix that.
     Unread(String),
-    /// It was restored for practice, and that went wrong. Another drill may change that.
+    /// Its latest restore drill failed. A successful drill clears that.
     Failed(String),
     /// It cannot be restored.
     Damaged(String),
-    /// This version cannot read it.
+    /// This version or this user cannot read it.
     Unreadable(String),
     /// It has data, but no manifest.
     Incomplete,
@@ -101,12 +94,11 @@ impl fmt::Display for Why {
     }
 }
 
-/// What archives are ordered by: the epoch, then what is known best of the revision.
+/// The sort key of a snapshot: its epoch, its best known revision, and its name.
 type Rank = (Epoch, Revision, ArchiveName);
 
 impl Listed {
-    /// The revision that was found when it was read back, else the one that the manifest claims, which
-    /// may be too low.
+    /// Returns the exact revision if the snapshot is verified, and otherwise the manifest's lower bound.
     #[must_use]
     pub fn revision(&self) -> Revision {
         use crate::archive::Outcome;
@@ -123,7 +115,7 @@ impl Listed {
 }
 
 impl Wanted {
-    /// Why an archive is not this cluster's past at all.
+    /// Returns the reason if a snapshot is not part of this cluster's history.
     fn excludes(&self, listed: &Listed) -> Option<Why> {
         let manifest = &listed.archive.manifest;
         if manifest.lineage != self.lineage {
@@ -140,7 +132,7 @@ impl Wanted {
     }
 }
 
-/// Chooses the newest archive that may be restored.
+/// Selects the newest eligible snapshot.
 #[must_use]
 pub fn choose<'a>(contents: &'a Contents, wanted: &Wanted) -> Choice<'a> {
     let mut ranked: Vec<(Rank, &Listed)> = contents.archives.iter().map(|listed| (listed.rank(), listed)).collect();
@@ -247,12 +239,12 @@ mod tests {
     fn the_newest_verified_archive_is_chosen_and_older_ones_need_no_reason() {
         let all = contents(vec![listed(2, 10, Some(10)), listed(2, 30, Some(31)), listed(2, 20, Some(25))]);
         assert_eq!(summary(&choose(&all, &WANTED)), (Some((2, 30)), vec![]));
-        // What was found counts, not what was claimed: a lagging member claims less than it gave.
+        // The verified revision wins over the manifest's, which a lagging member understates.
         let all = contents(vec![listed(2, 20, Some(45)), listed(2, 30, Some(31))]);
         assert_eq!(summary(&choose(&all, &WANTED)).0, Some((2, 20)));
     }
 
-    /// S15: a newer archive is never passed over in silence.
+    /// S15: a newer snapshot is never skipped silently.
     #[test]
     fn what_is_newer_and_not_chosen_has_a_reason() {
         let name = |epoch, revision| ArchiveName { epoch: Epoch(epoch), revision: Revision(revision), nonce: Nonce(9) };
@@ -283,14 +275,14 @@ mod tests {
         assert_eq!(summary(&choose(&one, &prefer)), (Some((2, 10)), vec![(20, Why::Unverified)]));
     }
 
-    /// S16: a writer of an epoch that had ended harms nothing.
+    /// S16: a stale writer of an ended epoch cannot affect a restore.
     #[test]
     fn of_older_epochs_only_the_past_is_taken() {
         let all = contents(vec![listed(1, 100, Some(100)), listed(1, 120, Some(120)), listed(2, 5, None)]);
         let wanted = Wanted { bounds: vec![(Epoch(1), Revision(100))], ..WANTED };
         let (chosen, passed_over) = summary(&choose(&all, &wanted));
         assert_eq!((chosen, passed_over), (Some((1, 100)), vec![(5, Why::Unverified), (120, Why::Fenced)]));
-        // An epoch that was not restored from an archive has all before it as its past.
+        // Without a restore bound, all snapshots of older epochs are eligible.
         assert_eq!(summary(&choose(&all, &WANTED)).0, Some((1, 120)));
     }
 
@@ -304,8 +296,7 @@ mod tests {
     }
 
     proptest! {
-        /// S7: the choice does not depend on the order in which a store lists, and nothing newer than it
-        /// goes unsaid.
+        /// S7: the selection does not depend on the listing order, and every newer snapshot is reported.
         #[test]
         fn the_choice_depends_on_the_contents_alone(
             archives in prop::collection::vec((1_u64..4, 1_i64..50, prop::option::of(0_i64..5)), 0..12),

@@ -14,18 +14,18 @@ use crate::store::{BoxFuture, Condition, Entry, Key, Object, Prefix, Store, Stor
 use std::fmt;
 use std::sync::Arc;
 
-/// Handles onto one store. At least two.
+/// At least two handles to the same store.
 pub type Handles = Vec<Arc<dyn Store>>;
 
-/// One property: what it is called, and how it is tried.
+/// One conformance test.
 pub struct Property {
-    /// A sentence in snake case.
+    /// The name of the test function.
     pub name: &'static str,
-    /// Tries it on one empty store.
+    /// Runs the test against an empty store.
     pub check: fn(Handles) -> BoxFuture<'static, Result<(), Violation>>,
 }
 
-/// How a store broke a property.
+/// Describes how a store violated a property.
 #[derive(Debug)]
 pub struct Violation(String);
 
@@ -43,7 +43,6 @@ macro_rules! properties {
     };
 }
 
-/// All properties.
 pub const PROPERTIES: &[Property] = properties![
     small::an_empty_store_says_so,
     small::what_was_put_comes_back,
@@ -68,9 +67,9 @@ pub const PROPERTIES: &[Property] = properties![
     large::an_empty_stream_is_an_empty_object,
 ];
 
-/// Runs every property on an empty store of its own, and collects what was broken.
+/// Checks every property against its own empty store, and reports all violations.
 ///
-/// `empty` is called once for each property and gives handles, at least two, onto a new and empty store.
+/// `empty` is called once per property, and must return at least two handles to a new, empty store.
 pub async fn check<F>(mut empty: impl FnMut() -> F) -> Result<(), Violation>
 where
     F: Future<Output = Handles>,
@@ -92,12 +91,12 @@ fn key(text: &str) -> Result<Key, Violation> {
     Key::new(text).map_err(|error| Violation(error.to_string()))
 }
 
-/// The operation should have worked.
+/// Converts a store error into a violation.
 fn done<T>(what: &str, result: Result<T, StoreError>) -> Result<T, Violation> {
     result.map_err(|error| Violation(format!("{what}: {error:?}")))
 }
 
-/// The operation should have been refused because of its condition.
+/// Requires that a conditional write failed its precondition.
 fn refused<T: fmt::Debug>(what: &str, result: &Result<T, StoreError>) -> Result<(), Violation> {
     ensure(matches!(result, Err(StoreError::Conflict { .. })), || {
         format!("{what}: expected a conflict, got {result:?}")
@@ -119,7 +118,7 @@ async fn list_all(store: &Arc<dyn Store>, prefix: &str) -> Result<Vec<Entry>, Vi
     Ok(page.entries)
 }
 
-/// Bytes that repeat nowhere near, the same for the same seed.
+/// Returns deterministic pseudo-random bytes for a seed.
 fn noise(seed: u64, length: usize) -> Vec<u8> {
     let mut state = seed.wrapping_mul(0x9e37_79b9_7f4a_7c15) | 1;
     let mut bytes = Vec::with_capacity(length + 8);

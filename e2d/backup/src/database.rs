@@ -23,43 +23,37 @@ use e2d_core::id::Revision;
 use std::collections::BTreeMap;
 use std::io::{Read, Seek};
 
-/// The largest value that is read, in bytes. etcd's default limit of a request is 1.5 MiB, and it warns
-/// above 10 MiB; a larger one than this could not be recorded either.
+/// Maximum size of a record's value. etcd limits requests to 1.5 MiB by default, and warns above 10 MiB. A larger value
+/// could not be stored in a delta either.
 pub const MAX_VALUE_BYTES: u64 = 64 * 1024 * 1024;
 
-/// Why a file cannot be read as etcd's database. Nothing was changed; reading never does.
 #[derive(Debug, thiserror::Error)]
 pub enum DatabaseError {
-    /// The file is no bolt file, or a damaged one.
+    /// The file is not a bbolt file, or is corrupt.
     #[error("cannot read the etcd database")]
     Bolt(#[from] BoltError),
-    /// It is a bolt file, but not etcd's.
+    /// The file is a bbolt file without etcd's buckets.
     #[error("not an etcd database: bucket {0:?} is missing")]
     NotEtcd(&'static str),
-    /// A record of the keyspace is not what it has to be.
+    /// A record in the `key` bucket is corrupt.
     #[error("corrupt record {position}: {what}")]
     Record {
-        /// Its place in the keyspace.
         position: Position,
-        /// The rule that it breaks.
+        /// The violated rule.
         what: &'static str,
     },
-    /// An entry outside the keyspace is not what it has to be.
+    /// An entry other than an MVCC record is corrupt.
     #[error("corrupt entry in bucket {bucket:?}: {what}")]
     Entry {
-        /// The bucket it lies in.
         bucket: &'static str,
-        /// The rule that it breaks.
+        /// The violated rule.
         what: String,
     },
-    /// The revision that was asked for is not in the database.
+    /// The requested revision is compacted or in the future.
     #[error("revision {asked} is outside the database's range of {oldest} to {newest}")]
     NotHeld {
-        /// What was asked for.
         asked: Revision,
-        /// The oldest revision that can be read.
         oldest: Revision,
-        /// The newest.
         newest: Revision,
     },
 }
@@ -70,13 +64,13 @@ pub struct Database<R> {
     bolt: Bolt<R>,
     keyspace: Bucket,
     buckets: BTreeMap<Vec<u8>, Bucket>,
-    /// The pages of the list of buckets.
+    /// The pages of the top-level bucket list.
     reached: Reached,
 }
 
 impl<R: Read + Seek> Database<R> {
-    /// Opens a database, with or without the digest that ends a snapshot. That digest is not checked
-    /// here: see [`crate::archive`].
+    /// Opens a database, with or without a snapshot's SHA-256 trailer. The trailer is not checked here: see
+    /// [`crate::archive`].
     pub fn open(file: R) -> Result<Self, DatabaseError> {
         let mut bolt = Bolt::open(file)?;
         let mut reached = Reached::none(bolt.meta());
@@ -88,28 +82,27 @@ impl<R: Read + Seek> Database<R> {
         Ok(Self { bolt, keyspace, buckets, reached })
     }
 
-    /// Ends with it, to extend what was read.
+    /// Returns the underlying bbolt file, for appending to it.
     pub(crate) fn into_bolt(self) -> Bolt<R> {
         self.bolt
     }
 
-    /// Reads everything once and says what there is.
+    /// Validates the whole database and returns its metadata.
     ///
-    /// Fails on a page that lies outside the file, is reached twice or has its keys out of order, and on
-    /// a record or an entry that etcd could not have written.
+    /// Fails on a page that is out of bounds, referenced twice or unsorted, and on a record or entry that etcd could
+    /// not have written.
     pub fn facts(&mut self) -> Result<Facts, DatabaseError> {
         facts::read(self)
     }
 
-    /// The changes from a revision on, that one included. Where it was compacted, some are missing.
+    /// Iterates over the records at or after a revision. Records removed by compaction are missing.
     pub fn since(&mut self, from: Revision) -> Result<Since<'_, R>, DatabaseError> {
         since::open(self, from)
     }
 
-    /// The keys and values as a client would have read them at a revision, or at the newest one.
+    /// Iterates over the live keys at a revision, or at the latest one, in no particular order.
     ///
-    /// They come in no order that means anything. Takes up to 30 MB of memory, whatever the size of the
-    /// database, and goes through it several times where that is not enough.
+    /// Uses at most 30 MB of memory regardless of the database size, and makes several passes if that is not enough.
     pub fn latest(&mut self, at: Option<Revision>) -> Result<Latest<'_, R>, DatabaseError> {
         latest::open(self, at)
     }

@@ -10,13 +10,13 @@
 use aws_lc_rs::aead::{Aad, LessSafeKey, MAX_TAG_LEN, Nonce};
 use std::io::{self, Read, Write};
 
-/// The plain bytes of every frame but the last.
+/// The plaintext size of every frame except the last.
 pub(crate) const FRAME_BYTES: usize = 64 * 1024;
 const TAG_BYTES: usize = 16;
 const SEALED_BYTES: usize = FRAME_BYTES + TAG_BYTES;
 const _: () = assert!(MAX_TAG_LEN == TAG_BYTES);
 
-/// Numbers frames. 2^64 of them are more than anybody has.
+/// Generates each frame's nonce. 64 bits of the counter are enough for any object.
 #[derive(Default)]
 struct Counter(u64);
 
@@ -30,7 +30,7 @@ impl Counter {
     }
 }
 
-/// Seals what is written to it. Without [`Self::finish`] there is no last frame, and so nothing that can be read.
+/// A writer that encrypts its input. The output cannot be decrypted unless [`Self::finish`] writes the last frame.
 pub(crate) struct Sealer<W> {
     key: LessSafeKey,
     counter: Counter,
@@ -61,7 +61,7 @@ impl<W: Write> Sealer<W> {
 
 impl<W: Write> Write for Sealer<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        // A full frame waits for what follows: it may be the last.
+        // Hold back a full frame until more data arrives, because it may be the last.
         if self.frame.len() == FRAME_BYTES && !bytes.is_empty() {
             self.seal(false)?;
         }
@@ -75,12 +75,12 @@ impl<W: Write> Write for Sealer<W> {
     }
 }
 
-/// Opens what it reads. No byte of a frame is given before the whole frame was found good.
+/// A reader that decrypts its source. It yields no byte of a frame until the whole frame is authenticated.
 pub(crate) struct Opener<R> {
     key: LessSafeKey,
     counter: Counter,
     source: R,
-    /// The frame after the one that is given now, still sealed.
+    /// The ciphertext of the next frame, read ahead to detect the last one.
     next: Vec<u8>,
     frame: Vec<u8>,
     given: usize,
@@ -93,7 +93,7 @@ impl<R: Read> Opener<R> {
         Self { key, counter: Counter::default(), source, next, frame, given: 0, is_over: false }
     }
 
-    /// Brings the next frame, which is the last one where nothing follows it.
+    /// Decrypts the next frame. It is the last one if no data follows it.
     fn open(&mut self) -> io::Result<()> {
         if self.counter.0 == 0 {
             self.next = self.fetch()?;
@@ -128,7 +128,6 @@ impl<R: Read> Read for Opener<R> {
     }
 }
 
-/// A frame is not the one that was sealed there.
 #[derive(Debug, thiserror::Error)]
 #[error("encrypted frame {number} failed authentication")]
 pub(crate) struct Unsealed {
@@ -170,7 +169,7 @@ mod tests {
         }
     }
 
-    /// S15 S22: another key, another order, a cut at any frame, a frame twice, and bytes behind the end.
+    /// S15 S22: covers a wrong key, reordered, dropped and duplicated frames, truncation and trailing bytes.
     #[test]
     fn what_was_moved_cut_or_added_does_not_open() {
         let sealed = seal(&pattern(3 * FRAME_BYTES));
@@ -190,7 +189,7 @@ mod tests {
     }
 
     proptest! {
-        /// S15 S22: no byte can be another one.
+        /// S15 S22
         #[test]
         fn a_flipped_bit_does_not_open(at in 0..2 * FRAME_BYTES + 100, bit in 0..8) {
             let mut sealed = seal(&pattern(2 * FRAME_BYTES + 100));

@@ -21,17 +21,17 @@ use std::fmt;
 use std::sync::Arc;
 use zeroize::Zeroizing;
 
-/// The size of every key here, in bytes.
+/// The size of all data keys and derived keys.
 pub const KEY_BYTES: usize = 32;
-/// A key under AES key wrap has 8 bytes more (RFC 3394).
+/// AES key wrap adds 8 bytes (RFC 3394).
 const WRAPPED_BYTES: usize = KEY_BYTES + 8;
 
-/// 32 secret bytes, which are wiped when dropped.
+/// 32 bytes of key material, zeroized on drop.
 pub type Secret = Zeroizing<[u8; KEY_BYTES]>;
 
-/// What wraps data keys.
+/// A key that wraps data keys.
 pub trait MasterKey: Send + Sync + fmt::Debug {
-    /// Names the key in stores and messages: no secret, and at most 200 printable characters.
+    /// Returns the key's ID for stores and messages. It must not be secret, and has at most 200 printable characters.
     fn id(&self) -> String;
 
     /// Whether `id` may name this key. With aliases, only an attempt to unwrap tells for certain.
@@ -42,28 +42,27 @@ pub trait MasterKey: Send + Sync + fmt::Debug {
     /// Wraps a data key.
     fn wrap<'a>(&'a self, key: &'a Secret) -> BoxFuture<'a, Result<Wrapped, MasterKeyError>>;
 
-    /// Unwraps what a key with the same id has wrapped.
+    /// Unwraps a data key that was wrapped by a master key with the same ID.
     fn unwrap<'a>(&'a self, wrapping: &'a str, wrapped: &'a [u8]) -> BoxFuture<'a, Result<Secret, MasterKeyError>>;
 }
 
 /// A wrapped data key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Wrapped {
-    /// How it is wrapped, as [`WrappedKey::wrapping`] says it.
+    /// The algorithm and its parameters, stored as [`WrappedKey::wrapping`].
     pub wrapping: String,
-    /// The wrapped key.
     pub bytes: Vec<u8>,
     /// The key that wrapped it, if [`MasterKey::id`] is an alias.
     pub resolved_key_id: Option<String>,
 }
 
-/// Why a master key did not wrap or unwrap.
+/// A master key failed to wrap or unwrap a data key.
 #[derive(Debug, thiserror::Error)]
 pub enum MasterKeyError {
-    /// Whoever holds it cannot be asked now.
+    /// The key's provider, such as KMS, is temporarily unavailable.
     #[error("master key is unavailable")]
     Unreachable(#[source] Box<dyn Error + Send + Sync>),
-    /// It is another key, or the wrapped one was changed.
+    /// The master key is wrong, or the wrapped key was modified.
     #[error("wrong master key")]
     Unfit,
     /// The key is disabled or deleted, or access to it is denied. Operator action is required.
@@ -71,7 +70,7 @@ pub enum MasterKeyError {
     Refused(String),
 }
 
-/// Where a data key lies in the store.
+/// The location of a wrapped data key in the backup store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyPlace {
     object: Key,
@@ -79,12 +78,11 @@ pub struct KeyPlace {
 }
 
 impl KeyPlace {
-    /// The object that holds it, and the epoch of what it encrypts.
+    /// `epoch` is that of the backups that the key encrypts.
     pub(crate) fn new(object: Key, epoch: Epoch) -> Self {
         Self { object, epoch }
     }
 
-    /// The object that holds it.
     pub(crate) fn object(&self) -> Key {
         self.object.clone()
     }
@@ -102,51 +100,41 @@ impl fmt::Display for KeyPlace {
     }
 }
 
-/// Why there is no data key. Nothing was written.
+/// A data key could not be created, read or rewrapped. Nothing was written.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
-    /// The store did not say.
     #[error("cannot read or write {place}")]
     Store {
-        /// Where it lies.
         place: KeyPlace,
-        /// What the store said.
         source: StoreError,
     },
-    /// What it belongs to is encrypted, and it is not there.
+    /// The backup is encrypted, but its data key does not exist.
     #[error("{place} is missing from the backup store")]
     Missing {
-        /// Where it lies.
         place: KeyPlace,
     },
-    /// What lies there is no key that this version can read.
     #[error("cannot parse {place}")]
     Malformed {
-        /// Where it lies.
         place: KeyPlace,
     },
-    /// None of ours has this id.
+    /// No configured master key has the required ID.
     #[error("{place} is encrypted with master key {master}, which is not configured")]
     Unknown {
-        /// Where it lies.
         place: KeyPlace,
-        /// The missing key's id.
+        /// The missing master key's ID.
         master: String,
     },
-    /// The right one, by its id, cannot be used.
+    /// A master key with the required ID is configured, but using it failed.
     #[error("cannot encrypt or decrypt {place} with master key {master}")]
     Master {
-        /// Where it lies.
         place: KeyPlace,
-        /// The master key's id.
+        /// The master key's ID.
         master: String,
-        /// Why.
         source: MasterKeyError,
     },
 }
 
 impl KeyError {
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -159,7 +147,7 @@ impl KeyError {
     }
 }
 
-/// The master keys of a store: the first wraps, all unwrap. With none, archives are not encrypted.
+/// A store's master keys. The first wraps new data keys, and any can unwrap. With none, backups are not encrypted.
 #[derive(Clone, Debug, Default)]
 pub struct Keys {
     masters: Arc<[Arc<dyn MasterKey>]>,
@@ -167,36 +155,37 @@ pub struct Keys {
 }
 
 impl Keys {
-    /// Keys in the order of their use.
+    /// Takes the master keys in order of preference. Encryption is on if there is at least one.
     #[must_use]
     pub fn new(masters: Vec<Arc<dyn MasterKey>>) -> Self {
         Self { encrypts: !masters.is_empty(), masters: masters.into() }
     }
 
-    /// The same keys for what is encrypted already: what is new is not, and what is not is taken.
+    /// Turns encryption off but keeps the keys for decryption. New backups are unencrypted, and unencrypted ones are
+    /// accepted.
     #[must_use]
     pub fn only_to_open(self) -> Self {
         Self { encrypts: false, ..self }
     }
 
-    /// Whether archives are encrypted: whoever does that takes none that is not.
+    /// Returns whether new backups are encrypted. If so, unencrypted backups are rejected.
     #[must_use]
     pub fn encrypts(&self) -> bool {
         self.encrypts
     }
 
-    /// The name of the key that wraps what is new, if there is any.
+    /// Returns the ID of the master key that wraps new data keys, if there is one.
     #[must_use]
     pub fn first(&self) -> Option<String> {
         self.masters.first().map(|master| master.id())
     }
 
-    /// Whether one of the keys may have this id.
+    /// Returns whether any master key may have this ID.
     pub(crate) fn has(&self, id: &str) -> bool {
         self.masters.iter().any(|key| key.may_be(id))
     }
 
-    /// Makes a data key and stores it wrapped; `None` where backups are not encrypted.
+    /// Generates a data key and stores it wrapped. Returns `None` if encryption is off.
     pub(crate) async fn make(&self, store: &dyn Store, place: KeyPlace) -> Result<Option<DataKey>, KeyError> {
         let Some(master) = self.masters.first().filter(|_| self.encrypts) else { return Ok(None) };
         let failed = |source| KeyError::Master { place: place.clone(), master: master.id(), source };
@@ -208,23 +197,22 @@ impl Keys {
         }
     }
 
-    /// Finds the data key of an archive; `None` if it is not encrypted.
+    /// Loads a snapshot's data key. Returns `None` if the snapshot is not encrypted.
     pub(crate) async fn open(&self, store: &dyn Store, archive: &Archive) -> Result<Option<DataKey>, KeyError> {
         let Some(encryption) = &archive.manifest.encryption else { return Ok(None) };
         let (key, ..) = self.unwrap(store, &archive.name().into(), Some(encryption.data_key_id)).await?;
         Ok(Some(key.of(&archive.manifest)))
     }
 
-    /// Finds the data key that lies in a place of its own.
+    /// Loads a data key that has no manifest, such as a delta writer's.
     pub(crate) async fn find(&self, store: &dyn Store, place: &KeyPlace) -> Result<DataKey, KeyError> {
         Ok(self.unwrap(store, place, None).await?.0)
     }
 
-    /// Wraps the data key of an archive by the first master key, if it is not yet; the archive stays as it is.
+    /// Rewraps a snapshot's data key with the first master key, unless it already uses that key.
     ///
-    /// # Errors
-    ///
-    /// None of these keys has wrapped it, or the store takes no other one. What was there still is.
+    /// The snapshot's data and manifest do not change. Fails if no master key can unwrap the data key, or if the store
+    /// rejects the write. The stored key is then unchanged.
     pub async fn rewrap(&self, store: &dyn Store, archive: &Archive) -> Result<Rewrapped, KeyError> {
         match &archive.manifest.encryption {
             None => Ok(Rewrapped::InClear),
@@ -232,7 +220,8 @@ impl Keys {
         }
     }
 
-    /// The same for the data key in a place of its own, such as [`crate::segment::key_places`] lists.
+    /// Like [`Self::rewrap`], for a data key that has no manifest, such as those that [`crate::segment::key_places`]
+    /// lists.
     pub async fn rewrap_place(&self, store: &dyn Store, place: &KeyPlace) -> Result<Rewrapped, KeyError> {
         self.rewrap_at(store, place, None).await
     }
@@ -249,8 +238,8 @@ impl Keys {
         Ok(Rewrapped::Done)
     }
 
-    /// A data key, the version of the object that it lies in, and which of the master keys unwraps it. Whoever knows its id takes
-    /// no other one.
+    /// Returns a data key, the version of its object, and the index of the master key that unwrapped it. If `id` is
+    /// given, any other data key is rejected.
     async fn unwrap(
         &self,
         store: &dyn Store,
@@ -265,7 +254,7 @@ impl Keys {
         let (bytes, id) = (wrapped.bytes().ok_or_else(malformed)?, id.unwrap_or(wrapped.data_key_id));
         let name = wrapped.master();
         let mut why = KeyError::Unknown { place: place.clone(), master: name.to_owned() };
-        // Two passphrases have one name.
+        // All passphrases have the same ID, so try every key that matches.
         for (at, master) in self.masters.iter().enumerate() {
             if !master.may_be(name) {
                 continue;
@@ -288,18 +277,18 @@ impl Keys {
     }
 }
 
-/// What came of wrapping a data key anew.
+/// The result of rewrapping a data key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rewrapped {
-    /// The first master key wraps it now.
+    /// The data key is now wrapped by the first master key.
     Done,
-    /// It did before.
+    /// The data key was already wrapped by the first master key.
     AsItWas,
-    /// There is none: it is not encrypted.
+    /// The backup is not encrypted, or no master key is configured.
     InClear,
 }
 
-/// The content of a `.key` object.
+/// Wraps a data key and returns the content of its `.key` object.
 async fn wrap_under(master: &dyn MasterKey, place: &KeyPlace, key: &DataKey) -> Result<Vec<u8>, KeyError> {
     let failed = |source| KeyError::Master { place: place.clone(), master: master.id(), source };
     let wrapped = master.wrap(&key.secret).await.map_err(failed)?;
@@ -307,10 +296,10 @@ async fn wrap_under(master: &dyn MasterKey, place: &KeyPlace, key: &DataKey) -> 
     Ok(WrappedKey::new(place.epoch, nonce, key.id(), master.id(), &wrapped).encode())
 }
 
-/// What one archive, or one writer's segments, are encrypted with. Only their own functions make one.
+/// The key that encrypts one snapshot or one writer's deltas. Only this crate generates them.
 pub struct DataKey {
     secret: Secret,
-    /// What the archive's manifest says of it: another manifest opens nothing.
+    /// Manifest fields that are mixed into the frame key, so that decryption fails with a different manifest.
     said: String,
 }
 
@@ -325,22 +314,22 @@ impl DataKey {
         Ok(Self::from(Zeroizing::new(random()?)))
     }
 
-    /// The same key, for the archive of which this is said.
+    /// Binds the key to a snapshot's manifest.
     pub(crate) fn of(self, manifest: &Manifest) -> Self {
         Self { said: manifest.statement(), ..self }
     }
 
-    /// Commits to the key: no other one has this id.
+    /// Returns an ID that is a cryptographic commitment to the key.
     pub(crate) fn id(&self) -> Digest {
         Digest(*derive(self.secret.as_slice(), b"e2d archive key id 1"))
     }
 
-    /// What seals and opens the archive's frames.
+    /// Derives the key for a snapshot's frames.
     pub(crate) fn frames(&self) -> Option<LessSafeKey> {
         self.frames_of(format!("e2d archive frames 1 {}", self.said).as_bytes())
     }
 
-    /// What seals and opens the frames of one object of many, told apart by its label.
+    /// Derives the key for one object's frames. `label` must be unique to the object.
     pub(crate) fn frames_of(&self, label: &[u8]) -> Option<LessSafeKey> {
         let key = derive(self.secret.as_slice(), label);
         UnboundKey::new(&AES_256_GCM, key.as_slice()).ok().map(LessSafeKey::new)
@@ -366,7 +355,7 @@ impl KeyType for Length {
 fn derive(secret: &[u8], label: &[u8]) -> Secret {
     let mut key = Zeroizing::new([0; KEY_BYTES]);
     let root = Salt::new(HKDF_SHA256, b"e2d archive").extract(secret);
-    // It fails for lengths beyond 255 hashes alone.
+    // HKDF fails only for outputs longer than 255 hash blocks.
     let filled = root.expand(&[label], Length).and_then(|output| output.fill(key.as_mut_slice()));
     debug_assert!(filled.is_ok());
     key
@@ -381,7 +370,7 @@ fn wrap(kek: &Secret, key: &Secret) -> Result<Vec<u8>, MasterKeyError> {
 }
 
 fn unwrap(kek: &Secret, wrapped: &[u8]) -> Result<Secret, MasterKeyError> {
-    // The library wants as much room as is wrapped.
+    // The library requires an output buffer as large as the wrapped key.
     let mut key = Zeroizing::new([0; WRAPPED_BYTES]);
     let kek = AesKek::new(&AES_256, kek.as_slice()).map_err(|_| MasterKeyError::Unfit)?;
     let unwrapped = kek.unwrap(wrapped, key.as_mut_slice()).map_err(|_| MasterKeyError::Unfit)?;

@@ -5,17 +5,16 @@
 
 use crate::store::{Condition, Key, Object, Store, StoreError, Version};
 
-/// The object's key.
 pub const KEY: &str = "lineage";
-/// The largest object that is read, in bytes.
+/// Maximum size of the lineage object.
 pub const MAX_BYTES: usize = 256 * 1024;
 
-/// Reads the object; `None` means that the store was reached and holds none.
+/// Reads the lineage object. `None` means that the store was reached and has none.
 pub async fn read(store: &dyn Store) -> Result<Option<Object>, StoreError> {
     store.get(&Key::known(KEY), MAX_BYTES).await
 }
 
-/// Writes the object, if it is still what the condition says.
+/// Writes the lineage object if the condition holds.
 pub async fn write(store: &dyn Store, bytes: &[u8], condition: Condition) -> Result<Version, StoreError> {
     store.put(&Key::known(KEY), bytes, condition).await
 }

@@ -29,72 +29,61 @@ use jiff::Timestamp;
 use std::io::{self, Seek as _};
 use tokio::io::AsyncRead;
 
-/// Why a backup cannot be used. Nothing of it is left on the disk.
+/// A backup cannot be imported. Nothing is left on the local disk.
 #[derive(Debug, thiserror::Error)]
 pub enum OldError {
-    /// Its bytes do not come.
     #[error("cannot read the backup")]
     Source(#[source] io::Error),
-    /// What it is packed in is damaged.
+    /// The compression, archive or encryption layer is corrupt.
     #[error("backup is corrupt or truncated")]
     Packed(#[source] io::Error),
     /// The content is not recognized.
     #[error("unknown format: expected an etcd snapshot, plain or in zip, tar, gzip, zstd, xz, bzip2, zlib or LZW")]
     UnknownFormat,
-    /// An archive has only other files.
+    /// A tar or zip archive contains no database.
     #[error("unknown format: no file in the archive is an etcd snapshot")]
     NoDatabase,
-    /// Another tool encrypted it.
+    /// The named tool encrypted the file.
     #[error("unknown format: the file is encrypted with {0}")]
     Encrypted(&'static str),
-    /// An archive has several databases.
     #[error("the archive contains more than one database, including {0:?} and {1:?}")]
     Ambiguous(String, String),
-    /// It is nested too deeply.
     #[error("unknown format: more than {0} layers of compression or archives")]
     TooDeep(usize),
-    /// There is no key.
     #[error("backup is encrypted with a key derived from the CA key, which was not provided")]
     NoKey,
-    /// The key is another one.
     #[error("backup is encrypted with a key derived from a different CA key")]
     OtherKey,
-    /// What was summed up at its end is something else.
+    /// The trailing checksum or HMAC does not match.
     #[error("backup is corrupt: checksum mismatch")]
     Changed,
-    /// It has another size than it says.
+    /// The size differs from the one in the encryption header.
     #[error("backup is corrupt or truncated: found {found_bytes} bytes, expected {claimed_bytes}")]
     Size {
-        /// What it says.
         claimed_bytes: u64,
-        /// What it has.
         found_bytes: u64,
     },
-    /// It is no database.
     #[error("backup does not contain a complete etcd database")]
     Database(#[source] DatabaseError),
-    /// The database cannot be written to the local disk. This says nothing about the backup.
+    /// A local I/O error, which does not indicate a corrupt backup.
     #[error("cannot extract the database into {folder}")]
     Scratch {
-        /// Where.
         folder: Utf8PathBuf,
-        /// The system's error.
         source: io::Error,
     },
-    /// The cryptographic library failed.
     #[error("the cryptographic library failed to decrypt the backup")]
     Library,
 }
 
-/// A backup of another program, unpacked. It is gone when this value is dropped.
+/// Another tool's backup, extracted to a temporary file that is deleted on drop.
 #[derive(Debug)]
 pub struct OldBackup {
     unnamed: Unnamed,
-    /// What it holds.
+    /// The database's metadata.
     pub facts: Facts,
 }
 
-/// Unpacks a backup into a file without a name in `scratch`, which must have room for its database.
+/// Extracts and validates a backup. `scratch` needs enough disk space for a temporary copy of the database.
 pub async fn read(
     source: &mut (dyn AsyncRead + Send + Unpin),
     key: Option<&OldKey>,
@@ -112,7 +101,7 @@ pub async fn read(
 }
 
 impl OldBackup {
-    /// Makes an archive of it. `lineage` and `nonce` are new ones.
+    /// Stores the backup as a snapshot of epoch 0. `lineage` and `nonce` must be fresh.
     pub async fn archive(
         &mut self,
         store: &dyn Store,
@@ -126,7 +115,7 @@ impl OldBackup {
             lineage,
             epoch: Epoch(0),
             nonce,
-            // Nobody wrote down whose it was.
+            // The backup does not record where it was taken.
             cluster_id: ClusterId(0),
             member_id: MemberId(0),
             node_id: NodeId(0),

@@ -12,9 +12,8 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf};
 use tokio::sync::mpsc;
 
-/// How much is handed over at once, in bytes.
 pub(crate) const CHUNK_BYTES: usize = 256 * 1024;
-/// How many chunks wait in a pipe.
+/// The channel capacity, in chunks.
 const DEPTH: usize = 4;
 
 enum Piece {
@@ -26,14 +25,14 @@ fn broken() -> io::Error {
     io::Error::new(io::ErrorKind::BrokenPipe, "stream closed unexpectedly")
 }
 
-/// A pipe from a blocking thread to asynchronous code.
+/// Creates a pipe from a blocking thread to async code.
 pub(crate) fn out_of_thread() -> (ThreadWriter, TaskReader) {
     let (sender, receiver) = mpsc::channel(DEPTH);
     let writer = ThreadWriter { sender, chunk: BytesMut::with_capacity(CHUNK_BYTES) };
     (writer, TaskReader { receiver, chunk: Bytes::new(), ended: false })
 }
 
-/// A pipe from asynchronous code to a blocking thread.
+/// Creates a pipe from async code to a blocking thread.
 pub(crate) fn into_thread() -> (TaskWriter, ThreadReader) {
     let (sender, receiver) = mpsc::channel(DEPTH);
     (TaskWriter { sender }, ThreadReader { receiver, chunk: Bytes::new(), ended: false })
@@ -46,7 +45,7 @@ pub(crate) struct ThreadWriter {
 }
 
 impl ThreadWriter {
-    /// Hands over the rest and says that this was all.
+    /// Flushes the buffer and sends EOF.
     pub(crate) fn finish(mut self) -> io::Result<()> {
         self.flush()?;
         self.sender.blocking_send(Piece::End).map_err(|_| broken())
@@ -100,17 +99,16 @@ pub(crate) struct TaskWriter {
 }
 
 impl TaskWriter {
-    /// Hands over one chunk.
     pub(crate) async fn send(&mut self, chunk: Bytes) -> io::Result<()> {
         self.sender.send(Piece::Chunk(chunk)).await.map_err(|_| broken())
     }
 
-    /// Says that this was all.
+    /// Sends EOF.
     pub(crate) async fn finish(self) -> io::Result<()> {
         self.sender.send(Piece::End).await.map_err(|_| broken())
     }
 
-    /// Hands over all that a source has, and says that this was all, unless the source fails.
+    /// Copies a source into the pipe, and then sends EOF. Sends no EOF if the source fails.
     pub(crate) async fn pump(mut self, source: &mut (dyn AsyncRead + Send + Unpin)) -> Result<(), PumpError> {
         loop {
             let mut chunk = BytesMut::with_capacity(CHUNK_BYTES);
@@ -128,12 +126,11 @@ impl TaskWriter {
     }
 }
 
-/// Why [`TaskWriter::pump`] stopped before the end. The reader sees an error, not an end.
+/// Why [`TaskWriter::pump`] stopped early. The reader gets an error instead of EOF.
 #[derive(Debug)]
 pub(crate) enum PumpError {
-    /// The source failed.
     Source(io::Error),
-    /// The reading thread stopped; its own result says why.
+    /// The reading thread stopped, and reports the cause in its own result.
     Reader,
 }
 
@@ -188,7 +185,7 @@ mod tests {
         assert!(thread.await.unwrap().unwrap() == bytes);
     }
 
-    /// The property that makes a torn upload impossible: dropping is never an end.
+    /// This is what keeps a truncated upload from looking complete.
     #[tokio::test]
     async fn a_dropped_writer_is_an_error_and_no_end() {
         let (mut writer, mut reader) = out_of_thread();

@@ -2,13 +2,13 @@
 //!
 //! Compressing or scanning gigabytes on an etcd host would otherwise increase etcd's write latency.
 
-/// How much it gives way, as for `nice`: 0 not at all, 19 most.
+/// The `nice` value, from 0 (normal priority) to 19 (lowest).
 const NICE: i32 = 10;
 
-/// Does something that takes long on a thread of its own, which gives way to all others, and waits for it.
+/// Runs `work` on a new low-priority thread, and waits for it.
 pub(crate) fn politely<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let thread = || {
-        // Linux keeps this for each thread. Where it is refused, the work is done all the same.
+        // On Linux the nice value is per thread. If setting it fails, run the work anyway.
         let nice = rustix::process::getpriority_process(None).map_or(NICE, |nice| nice.max(NICE));
         let _ = rustix::process::setpriority_process(None, nice);
         work()

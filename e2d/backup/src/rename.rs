@@ -4,21 +4,21 @@ use rustix::fs::{AtFlags, RenameFlags};
 use rustix::io::Errno;
 use std::os::fd::OwnedFd;
 
-/// Moves a file to a name that nothing has; what has it stays, and the error is [`Errno::EXIST`].
+/// Renames a file. If the target exists, leaves it unchanged and fails with [`Errno::EXIST`].
 pub(crate) fn rename_new(from: &OwnedFd, old: &str, to: &OwnedFd, new: &str) -> rustix::io::Result<()> {
     match rustix::fs::renameat_with(from, old, to, new, RenameFlags::NOREPLACE) {
-        // Not every file system has this flag, NFS among them.
+        // Some file systems, including NFS, do not support this flag.
         Err(Errno::INVAL | Errno::NOSYS | Errno::OPNOTSUPP) => link_new(from, old, to, new),
         renamed => renamed,
     }
 }
 
-/// The same in two steps. Whoever dies in between leaves the old name as well.
+/// Emulates the rename with `link` and `unlink`. A crash in between leaves both names.
 fn link_new(from: &OwnedFd, old: &str, to: &OwnedFd, new: &str) -> rustix::io::Result<()> {
     let file = |folder, name| rustix::fs::statat(folder, name, AtFlags::SYMLINK_NOFOLLOW);
     let file = |folder, name| file(folder, name).map(|stat| (stat.st_dev, stat.st_ino));
     match rustix::fs::linkat(from, old, to, new, AtFlags::empty()) {
-        // A network file system may have done it, lost the reply, and tried again.
+        // A network file system may have created the link, lost the reply and retried.
         Err(Errno::EXIST) if file(from, old).is_ok_and(|ours| file(to, new) == Ok(ours)) => {}
         linked => linked?,
     }
@@ -31,8 +31,7 @@ mod tests {
     use super::*;
     use std::fs::{self, File};
 
-    /// Where a file system cannot rename without replacing, a link does the same; and a network file
-    /// system that repeats a request whose reply was lost does not make it a conflict.
+    /// Covers the `link` fallback too. A network file system's retry after a lost reply must not look like a conflict.
     #[test]
     fn a_name_is_given_once_and_that_may_be_repeated() {
         type Rename = fn(&OwnedFd, &str, &OwnedFd, &str) -> rustix::io::Result<()>;

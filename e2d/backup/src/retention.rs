@@ -23,35 +23,34 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use tokio::task::JoinSet;
 
-/// How many objects are deleted at once.
+/// The number of concurrent delete requests.
 const AT_ONCE: usize = 16;
-/// How many recorded changes are deleted between two looks at the lineage.
+/// The number of deltas deleted between two checks of the lineage object.
 const BETWEEN_LOOKS: usize = LIST_LIMIT;
 
 type Cursors = BTreeMap<Stream, scan::Cursor>;
 
-/// What may go.
+/// The backups that no retention rule keeps.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Superfluous {
-    /// Archives, oldest first.
+    /// Snapshots, oldest first.
     pub archives: Vec<ArchiveName>,
-    /// What writers that died have left of archives.
+    /// Incomplete snapshots left by crashed writers.
     pub remains: Vec<ArchiveName>,
-    /// Recorded changes, oldest first.
+    /// Deltas, oldest first.
     pub segments: Vec<SegmentName>,
-    /// Keys that nothing is encrypted with any more.
+    /// Data keys that no remaining delta uses.
     keys: Vec<Key>,
 }
 
 impl Superfluous {
-    /// Whether everything is to stay.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         self.archives.is_empty() && self.remains.is_empty() && self.segments.is_empty() && self.keys.is_empty()
     }
 }
 
-/// Finds what may go. Changes nothing.
+/// Finds the backups to prune, without deleting anything.
 pub async fn find(
     store: &dyn Store,
     contents: &Contents,
@@ -74,7 +73,7 @@ async fn find_from(
     let now = now.as_second();
     let archives = kept(contents, lineage);
     let gone: BTreeSet<ArchiveId> = superfluous(&archives, lineage, now, rules).into_iter().collect();
-    // A record that is there and cannot be read may say that the archive is good.
+    // Keep a snapshot whose verification result is unreadable, because it may be sound.
     let named = contents.archives.iter().filter(|listed| listed.unread.is_none()).map(|listed| &listed.archive);
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
     let named = named.chain(damaged).filter(|archive| gone.contains(&archive.id));
@@ -97,7 +96,7 @@ async fn find_from(
             found.segments.extend(cursor.scan(store, stream, &recent, &is_expired).await?);
         }
     }
-    // Whoever writes now may not have written anything yet.
+    // Keep the current stream's keys: a new writer may not have uploaded its first delta yet.
     let is_unused = |stream: &Stream| *stream != current && cursors.get(stream).is_some_and(|cursor| cursor.is_empty);
     found.keys = places.into_iter().filter(|(stream, _)| is_unused(stream)).map(|(_, place)| place.object()).collect();
     found.remains = remains(contents, &archives, lineage);
@@ -111,7 +110,7 @@ fn kept(contents: &Contents, lineage: &Lineage) -> Vec<Kept> {
     let damaged = damaged.map(|archive| (archive, archive.manifest.revision, false, true));
     let ours = good.chain(damaged).filter(|(archive, ..)| archive.manifest.lineage == lineage.lineage);
     let counts = |archive: &Archive| !archive.manifest.sealed || lineage.named().any(|named| named == archive.id);
-    // What was made of sealed disks is nobody's past once they go on.
+    // A sealed disk's snapshot is not part of the cluster's history once the epoch resumes.
     ours.map(|(archive, revision, verified, damaged)| Kept {
         id: archive.id,
         epoch: archive.manifest.epoch,
@@ -123,8 +122,9 @@ fn kept(contents: &Contents, lineage: &Lineage) -> Vec<Kept> {
     .collect()
 }
 
-/// Data without a manifest may be on its way, but not when three archives that are newer were finished and verified since. Whose it is nobody can tell where
-/// others keep theirs too.
+/// Returns the incomplete snapshots that are abandoned. An upload may still be in progress, unless three newer
+/// snapshots have been verified. Returns none if another lineage shares the store, because data without a manifest has
+/// no known owner.
 fn remains(contents: &Contents, archives: &[Kept], lineage: &Lineage) -> Vec<ArchiveName> {
     let is_anothers = |listed: &Listed| listed.archive.manifest.lineage != lineage.lineage;
     let mut verified: Vec<(Epoch, Revision)> =
@@ -136,12 +136,14 @@ fn remains(contents: &Contents, archives: &[Kept], lineage: &Lineage) -> Vec<Arc
     contents.incomplete.iter().copied().filter(|name| (name.epoch, name.revision) < *third).collect()
 }
 
-/// Deletes what was found under this state of the lineage, and stops where that is another one: what was ordered since may need it. After an error, or when
-/// the future is dropped, the rest is still there, and is found again.
+/// Deletes the backups that were found for this version of the lineage object.
+///
+/// Stops with a conflict if that object changes, because a new operator request may need one of them. After an error or
+/// cancellation, the next run finds the remaining ones again.
 pub async fn delete(store: &Arc<dyn Store>, found: &Superfluous, lineage: &Lineage) -> Result<(), StoreError> {
     for name in found.archives.iter().chain(&found.remains) {
         stands(&**store, lineage).await?;
-        // As long as its manifest is there, everybody sees whose it was, and that there is no data.
+        // Delete the manifest last, so that a partly deleted snapshot still shows its lineage and is listed as damaged.
         for part in [Part::Check, Part::Data, Part::EncryptedData, Part::Key, Part::Manifest] {
             store.delete(&name.key(part)).await?;
         }
@@ -156,7 +158,7 @@ pub async fn delete(store: &Arc<dyn Store>, found: &Superfluous, lineage: &Linea
     Ok(())
 }
 
-/// Whether nobody has written the lineage meanwhile.
+/// Fails with a conflict if the lineage object has changed since it was read.
 async fn stands(store: &dyn Store, lineage: &Lineage) -> Result<(), StoreError> {
     let object = lineage::read(store).await?;
     let stored = object.and_then(|object| Lineage::decode(&object.bytes).ok());

@@ -5,11 +5,11 @@
 use rustix::io::Errno;
 use std::fs::File;
 
-/// What is kept free of a large file system; of a smaller one it is a tenth.
+/// The reserve is a tenth of the file system, up to this limit.
 const MOST_FREE_BYTES: u64 = 1024 * 1024 * 1024;
 const SHARE: u64 = 10;
 
-/// How large a file system is, and what is left of it.
+/// The size and free space of a file system.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Space {
     pub(crate) size_bytes: u64,
@@ -17,14 +17,14 @@ pub(crate) struct Space {
 }
 
 impl Space {
-    /// Looks at the file system that a file lies on.
+    /// Measures the file system that holds a file.
     pub(crate) fn of(file: &File) -> Result<Self, Errno> {
         let found = rustix::fs::fstatvfs(file)?;
         let bytes = |blocks: u64| blocks.saturating_mul(found.f_frsize);
         Ok(Self { size_bytes: bytes(found.f_blocks), left_bytes: bytes(found.f_bavail) })
     }
 
-    /// How much of it is left to others.
+    /// Returns the space that backups must leave free.
     pub(crate) fn kept_bytes(self) -> u64 {
         MOST_FREE_BYTES.min(self.size_bytes / SHARE)
     }

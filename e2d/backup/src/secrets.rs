@@ -17,38 +17,32 @@ use zeroize::Zeroizing;
 const FOLDER: &str = "secrets/";
 const OBJECT: &str = ".enc";
 const DATA_KEY: &str = ".key";
-/// The largest object that is read, in bytes: a cluster's secrets have some 20 kB.
+/// Maximum size of a secrets object. A cluster's secrets are about 20 kB.
 const MAX_BYTES: usize = 1 << 20;
-/// They are of the whole lineage.
+/// Secrets belong to the whole lineage, not to one epoch.
 const EPOCH: Epoch = Epoch(0);
 
-/// Values by name.
+/// Secret values by name.
 pub type Secrets = BTreeMap<String, Zeroizing<String>>;
 
-/// Why secrets were not kept or read. What was in the store is as it was.
+/// Secrets could not be saved or read. Existing backups are unchanged.
 #[derive(Debug, thiserror::Error)]
 pub enum SecretsError {
-    /// No master key encrypts.
+    /// Backup encryption is off.
     #[error("backing up secrets requires a master key, but backup encryption is off")]
     InClear,
-    /// The data key.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// The store.
     #[error("cannot read or write the secrets backup")]
     Store(#[from] StoreError),
-    /// It is not what was kept.
     #[error("{object} is corrupt")]
     Damaged {
-        /// Which.
         object: String,
-        /// In what.
         source: io::Error,
     },
 }
 
 impl SecretsError {
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -59,7 +53,7 @@ impl SecretsError {
     }
 }
 
-/// Keeps secrets, and returns the name of their object. `nonce` must be fresh.
+/// Saves an encrypted copy of the secrets, and returns its object key. `nonce` must be fresh.
 pub async fn keep(
     store: &dyn Store,
     keys: &Keys,
@@ -80,23 +74,23 @@ pub async fn keep(
     Ok(object)
 }
 
-/// A copy that was read.
+/// A decrypted backup of the secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Kept {
-    /// What was kept.
     pub secrets: Secrets,
-    /// Later copies, which are under master keys that were not given.
+    /// Newer backups that were skipped because their master keys are not configured.
     pub passed_over: Vec<Key>,
 }
 
-/// Those that were kept last under the given master keys; `None` if there never were any. If there are some, and all of them under other keys, that is an
-/// error.
+/// Reads the newest backup that the configured master keys can decrypt.
+///
+/// Returns `None` if there is no backup. Fails if backups exist but all use other master keys.
 pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<Kept>, SecretsError> {
     let mut objects = Vec::new();
     each(store, FOLDER, None, |entry| objects.extend(Some(entry.key).filter(|key| key.as_str().ends_with(OBJECT))))
         .await?;
     let (mut passed_over, mut refusal) = (Vec::new(), None);
-    // In the order of their names, which is that of time.
+    // Keys sort by time, so this goes from newest to oldest.
     for object in objects.into_iter().rev() {
         let data_key = match keys.find(store, &place(object.as_str().trim_end_matches(OBJECT))).await {
             Ok(data_key) => data_key,
@@ -115,7 +109,7 @@ pub async fn newest(store: &dyn Store, keys: &Keys) -> Result<Option<Kept>, Secr
     refusal.map_or(Ok(None), |error| Err(error.into()))
 }
 
-/// Where their data keys lie.
+/// Lists the data keys of all secrets backups.
 pub async fn key_places(store: &dyn Store) -> Result<Vec<KeyPlace>, StoreError> {
     let mut found = Vec::new();
     each(store, FOLDER, None, |entry| found.extend(entry.key.as_str().strip_suffix(DATA_KEY).map(place))).await?;
@@ -140,7 +134,7 @@ fn seal(key: &DataKey, object: &Key, secrets: &Secrets) -> io::Result<Vec<u8>> {
 
 fn open(key: &DataKey, object: &Key, sealed: &[u8]) -> io::Result<Secrets> {
     let key = key.frames_of(&label(object)).ok_or(io::ErrorKind::InvalidInput)?;
-    // Large enough never to grow, since growing would leave a copy behind.
+    // Preallocate, because reallocation would leave a copy of the plaintext that is not zeroized.
     let mut text = Zeroizing::new(Vec::with_capacity(sealed.len() + 1));
     Opener::new(key, sealed).read_to_end(&mut text)?;
     let texts: BTreeMap<String, String> = serde_json::from_slice(&text)?;
@@ -162,7 +156,7 @@ mod tests {
         [("pki/ca.key".to_owned(), Zeroizing::new(text.to_owned()))].into()
     }
 
-    /// S19: the newest are found, by who has the master key alone, and not where anything was changed.
+    /// S19: the newest backup is returned, only with its master key, and only if it is unmodified.
     #[tokio::test]
     async fn secrets_come_back_under_their_master_key_alone() {
         let (store, now) = (MemoryStore::new(), Timestamp::UNIX_EPOCH);
@@ -184,7 +178,7 @@ mod tests {
             both.rewrap_place(&store, &place).await.unwrap();
         }
         assert_eq!(found(2).await.unwrap(), alone);
-        // One that was kept by mistake under another key hides none.
+        // A backup saved under the wrong master key does not hide older ones.
         let mistake = keep(&store, &keys(3), &secrets("new"), Nonce(4), later).await.unwrap();
         assert_eq!(found(2).await.unwrap(), Kept { passed_over: vec![mistake], ..alone });
 

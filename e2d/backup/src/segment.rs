@@ -1,9 +1,9 @@
-//! Deltas (incremental backups) in a backup store. Storage paths and the API call them segments.
+//! Deltas (incremental backups) in a backup store. Storage paths and some field names call them segments.
 //!
-//! A delta holds a few revisions in etcd's database record format. Deltas form a gapless chain after a snapshot,
-//! which allows a point-in-time restore to any revision up to the last one recorded. See `docs/design/adr/0011-deltas.md`
-//! for the format. Names alone determine how far a chain reaches. Each etcd cluster has its own prefix, so chains
-//! never mix, and each delta identifies the history it continues by a digest.
+//! A delta holds a few revisions in etcd's database record format. Deltas form a gapless chain after a snapshot, which
+//! allows a point-in-time restore to any revision up to the last one recorded. See `docs/adr/0011-segments.md` for the
+//! format. Names alone determine how far a chain reaches. Each etcd cluster has its own prefix, so chains never mix,
+//! and each delta identifies the history it continues by a digest.
 //!
 //! * [`Writer`] writes deltas and [`read`] reads one.
 //! * [`Chain`] computes how far they reach.
@@ -29,26 +29,26 @@ pub use write::{Packed, WriteError, Writer};
 use crate::database::{Lease, Record};
 use e2d_core::id::{Digest, Revision};
 
-/// The folder of all segments, with its slash.
+/// The key prefix of all deltas.
 pub const FOLDER: &str = "segments/";
-/// The most bytes that a segment holds before it is compressed. etcd itself advises against transactions of more than 10 MiB.
+/// Maximum uncompressed size of a delta. etcd advises against transactions over 10 MiB.
 pub const MAX_BYTES: usize = 128 * 1024 * 1024;
 
-/// The changes of some revisions that follow one another.
+/// The changes of a range of consecutive revisions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Segment {
-    /// The revision before the first.
+    /// The revision just before the delta's first.
     pub follows: Revision,
-    /// What that revision put: see [`Joint`].
+    /// The digest of that revision's puts: see [`Joint`].
     pub joint: Digest,
-    /// The leases that keys in it are bound to.
+    /// The leases that the delta's keys are attached to.
     pub leases: Vec<Lease>,
-    /// The changes, in order. There is at least one.
+    /// The changes, in order. Never empty.
     pub records: Vec<Record>,
 }
 
 impl Segment {
-    /// The last revision in it.
+    /// Returns the delta's last revision.
     #[must_use]
     pub fn last(&self) -> Revision {
         self.records.last().map_or(self.follows, |record| record.position.revision)

@@ -38,16 +38,16 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::io::AsyncRead;
 
-/// A future that a trait object can return.
+/// A boxed future, so that the traits can be used as trait objects.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
 
-/// The most entries that one [`Store::list`] returns, whatever was asked for; S3 has the same bound.
+/// Maximum number of entries in one [`Store::list`] page. S3 has the same limit.
 pub const LIST_LIMIT: usize = 1000;
 
-/// What a store calls one state of one object, such as S3's entity tag.
+/// Identifies one version of an object, like S3's `ETag`.
 ///
-/// Two states with equal bytes may have equal versions, so an object under compare-and-swap must hold
-/// something that no other state of it holds.
+/// Equal content may have equal versions, so an object updated by compare-and-swap must contain something unique to
+/// each write, such as a nonce.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Version(pub String);
 
@@ -57,43 +57,39 @@ impl fmt::Display for Version {
     }
 }
 
-/// What must be true of an object at the moment in which it is written.
+/// The precondition of a write.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Condition {
-    /// There is none (`If-None-Match: *`).
+    /// The object does not exist (`If-None-Match: *`).
     Absent,
-    /// It is the one that was read (`If-Match`).
+    /// The object still has this version (`If-Match`).
     Matches(Version),
 }
 
-/// A small object and the state in which it was read.
+/// A small object's content and version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Object {
-    /// The whole content.
     pub bytes: Vec<u8>,
-    /// What to give [`Condition::Matches`] to replace exactly this.
+    /// Pass this in [`Condition::Matches`] to replace exactly this content.
     pub version: Version,
 }
 
-/// One line of a list.
+/// One object in a listing.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// The object's name.
     pub key: Key,
-    /// Its size.
     pub size_bytes: u64,
-    /// Which state of it this is.
     pub stamp: Stamp,
 }
 
-/// What tells the states of one object apart in lists: one that has the same stamp as before has the same bytes.
+/// A change indicator in listings: if an object's stamp is unchanged, so is its content.
 ///
-/// It is no [`Version`]: it is good for no condition, and it may change while the bytes do not.
+/// Unlike a [`Version`], it cannot be used in a conditional write, and it may change while the content does not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Stamp([u8; 16]);
 
 impl Stamp {
-    /// The stamp of a state that is told from all others by these bytes, such as S3's entity tag.
+    /// Hashes bytes that identify one version of an object, such as S3's `ETag`.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {
         let Digest(digest) = Digest::of(bytes);
@@ -103,22 +99,24 @@ impl Stamp {
     }
 }
 
-/// A part of a list, in the byte order of the keys.
+/// One page of a listing, in byte order of the keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Page {
-    /// At most as many as were asked for, and at most [`LIST_LIMIT`].
+    /// At most the requested number, and at most [`LIST_LIMIT`].
     pub entries: Vec<Entry>,
-    /// Whether more follow; ask again after the last entry's key. A page with `more` is not empty.
+    /// Whether the listing continues after the last entry's key. If so, the page is not empty.
     pub more: bool,
 }
 
-/// Which bytes of an object to read. What lies beyond its end is not an error: there is nothing there. A
-/// span of no bytes asks whether there is an object, and how large it is.
+/// A byte range of an object.
+///
+/// A range that extends past the end is truncated without an error. An empty range returns only the object's existence
+/// and size.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Span {
-    /// The first byte, counted from 0.
+    /// The offset of the first byte.
     pub start_bytes: u64,
-    /// How many at most; `None` for all to the end.
+    /// The maximum length, or `None` to read to the end.
     pub length_bytes: Option<u64>,
 }
 
@@ -126,19 +124,18 @@ impl Span {
     /// The whole object.
     pub const ALL: Self = Self { start_bytes: 0, length_bytes: None };
 
-    /// Everything from this byte on.
+    /// Returns the range from an offset to the end.
     #[must_use]
     pub fn from(start_bytes: u64) -> Self {
         Self { start_bytes, length_bytes: None }
     }
 }
 
-/// A large object on its way out of the store.
+/// A streaming download of an object.
 pub struct Download {
-    /// The size of the whole object, whatever the span.
+    /// The size of the whole object, regardless of the requested range.
     pub size_bytes: u64,
-    /// The bytes of the span. An error while reading says that the rest cannot be read now; the caller
-    /// goes on by asking for the rest.
+    /// The requested range. After a read error, the caller can resume by requesting the remainder.
     pub body: Box<dyn AsyncRead + Send + Unpin>,
 }
 
@@ -148,18 +145,17 @@ impl fmt::Debug for Download {
     }
 }
 
-/// Where objects are kept. See the module for what an implementation promises.
+/// An object store for backups. See the module documentation for what an implementation must guarantee.
 pub trait Store: Send + Sync + fmt::Debug {
-    /// Names the store in messages, as a URL without secrets.
+    /// Returns the store's URL, without secrets, for messages.
     fn describe(&self) -> String;
 
-    /// Reads a small object whole; `None` when there is none.
+    /// Reads a small object into memory. Returns `None` if it does not exist.
     ///
-    /// An object larger than `limit_bytes` is [`StoreError::TooLarge`] and is not read.
+    /// An object larger than `limit_bytes` is not read, and causes [`StoreError::TooLarge`].
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>>;
 
-    /// Writes a small object whole, if the condition holds, and returns its new version. The object
-    /// survives a crash from then on.
+    /// Durably writes a small object if the condition holds, and returns its new version.
     fn put<'a>(
         &'a self,
         key: &'a Key,
@@ -167,10 +163,10 @@ pub trait Store: Send + Sync + fmt::Debug {
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>>;
 
-    /// Lists objects by the beginning of their keys, in byte order, from the first one behind `after`.
+    /// Lists objects by key prefix, in byte order, starting after `after`.
     ///
-    /// What is created or deleted meanwhile may or may not be listed; everything else is. Names that
-    /// cannot be a [`Key`] are left out.
+    /// Objects created or deleted during the call may or may not appear. All others do, except those whose name is not
+    /// a valid [`Key`].
     fn list<'a>(
         &'a self,
         prefix: &'a Prefix,
@@ -178,31 +174,32 @@ pub trait Store: Send + Sync + fmt::Debug {
         limit: usize,
     ) -> BoxFuture<'a, Result<Page, StoreError>>;
 
-    /// The same store, but that it uses the room as well which it keeps free for others: for what a cluster cannot go on without. `None` if it keeps none.
+    /// Returns a handle that may also use the store's disk reserve, for writes that the cluster cannot continue
+    /// without. Returns `None` if the store has no reserve.
     fn to_the_last_byte(&self) -> Option<Arc<dyn Store>> {
         None
     }
 
-    /// Creates an object of any size in constant memory, if there is none of that name, and returns its
-    /// size.
+    /// Creates an object of any size in constant memory, and returns its size. Fails if the key exists.
     ///
-    /// The source ends the object by its end of file. When it fails instead, the error is
-    /// [`StoreError::Source`] and there is no object.
+    /// The object ends at the source's EOF. If the source fails instead, the error is [`StoreError::Source`] and no
+    /// object is created.
     fn put_stream<'a>(
         &'a self,
         key: &'a Key,
         source: &'a mut (dyn AsyncRead + Send + Unpin),
     ) -> BoxFuture<'a, Result<u64, StoreError>>;
 
-    /// How long the store may take for so many bytes of a stream, and for what it has under way already, on the slowest line that it still works with.
+    /// Returns the timeout for transferring `bytes` of a stream, plus any data already in flight, on the slowest
+    /// supported connection.
     fn patience(&self, bytes: u64) -> Duration {
         Duration::from_mins(1) + Duration::from_secs(bytes >> 20)
     }
 
-    /// Opens an object of any size for reading; `None` when there is none.
+    /// Opens an object of any size for reading. Returns `None` if it does not exist.
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>>;
 
-    /// Deletes an object. That there is none is no error.
+    /// Deletes an object. Succeeds if it does not exist.
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>>;
 
     /// Tries to delete 1 to [`LIST_LIMIT`] objects with one request, in any order.

@@ -5,7 +5,7 @@ use aws_lc_rs::digest::{Context, SHA256};
 use e2d_core::id::Digest;
 use std::io::{self, Read, Write};
 
-/// A reader or writer that counts and digests what passes.
+/// A reader or writer that computes the size and SHA-256 of the data passing through it.
 pub(crate) struct Summed<T> {
     inner: T,
     context: Context,
@@ -21,12 +21,12 @@ impl<T> Summed<T> {
         self.size_bytes
     }
 
-    /// Behind it, for what is not to be counted.
+    /// Returns the inner stream, to bypass counting and hashing.
     pub(crate) fn unsummed(&mut self) -> &mut T {
         &mut self.inner
     }
 
-    /// What has passed until now.
+    /// Returns the size and SHA-256 of the data so far.
     pub(crate) fn so_far(&self) -> Extent {
         let mut sha256 = [0; 32];
         sha256.copy_from_slice(self.context.clone().finish().as_ref());

@@ -122,7 +122,7 @@ async fn an_archive_comes_back_as_the_snapshot_it_was() {
     assert_eq!(folder.names().len(), 2);
 }
 
-/// S16: every object of a writer lies below its own epoch.
+/// S16: all of a writer's objects are under its own epoch's prefix.
 #[tokio::test]
 async fn a_writer_of_an_epoch_writes_nowhere_else() {
     let store = MemoryStore::new();
@@ -148,11 +148,11 @@ async fn the_manifest_says_what_was_stored() {
     let (plain, digest) = snapshot.split_at(snapshot.len() - 32);
     assert_eq!(written.manifest.plain.size_bytes, plain.len() as u64);
     assert_eq!(written.manifest.plain.sha256.0, digest);
-    // `zstd -d` opens an archive without e2d.
+    // `zstd -d` can decompress a snapshot without e2d.
     assert!(zstd::decode_all(stored.as_slice()).unwrap() == plain);
 }
 
-/// S15: what was read back is recorded, with the exact revision.
+/// S15: the verification result is stored, with the exact revision.
 #[tokio::test]
 async fn a_check_finds_what_the_database_holds() {
     let store = MemoryStore::new();
@@ -167,7 +167,7 @@ async fn a_check_finds_what_the_database_holds() {
     let listed = contents(&store).await;
     assert_eq!(listed.archives[0].verified.as_ref().unwrap().outcome, Outcome::Sound(found));
     assert_eq!(listed.archives[0].revision(), Revision(14));
-    // A second check replaces the record.
+    // A second verification replaces the result.
     check(&store, &written).await.unwrap();
 }
 
@@ -183,7 +183,7 @@ async fn a_database_below_its_claimed_revision_is_damaged() {
     assert!(contents(&store).await.archives.is_empty());
 }
 
-/// The digests fit, but a page of the database is not what it was: only the walk finds that.
+/// The checksums match but the pages are corrupt, which only the page scan detects.
 #[tokio::test]
 async fn a_database_that_was_damaged_before_it_was_archived_is_found() {
     let store = MemoryStore::new();
@@ -199,10 +199,10 @@ async fn a_database_that_was_damaged_before_it_was_archived_is_found() {
     assert!(reason.starts_with("cannot read the etcd database: page "), "{reason}");
 }
 
-/// A snapshot, and the error it must give.
+/// An input and a check for the error that it must cause.
 type Case<'a> = (&'a [u8], fn(&EncodeError) -> bool);
 
-/// S22: a snapshot that is not one is refused, and nothing is left in the store.
+/// S22: an invalid snapshot stream is rejected, and nothing is left in the store.
 #[tokio::test]
 async fn a_bad_snapshot_leaves_nothing() {
     let store = MemoryStore::new();
@@ -228,7 +228,7 @@ async fn a_bad_snapshot_leaves_nothing() {
     }
 }
 
-/// A source that ends in an error.
+/// A source that returns an error instead of EOF.
 struct Broken<'a>(&'a [u8]);
 
 impl AsyncRead for Broken<'_> {
@@ -240,7 +240,7 @@ impl AsyncRead for Broken<'_> {
     }
 }
 
-/// A stream that breaks is not a stream that ends, even where it is complete.
+/// A stream error is never treated as EOF, even after the last byte.
 #[tokio::test]
 async fn a_snapshot_that_breaks_leaves_nothing() {
     let store = MemoryStore::new();
@@ -257,7 +257,7 @@ async fn a_snapshot_that_breaks_leaves_nothing() {
     }
 }
 
-/// S15: until the manifest is there, there is no archive.
+/// S15: a snapshot does not exist until its manifest does.
 #[tokio::test]
 async fn without_its_manifest_an_archive_does_not_exist() {
     let store = MemoryStore::new();
@@ -269,7 +269,7 @@ async fn without_its_manifest_an_archive_does_not_exist() {
     store.heal();
     let listed = contents(&store).await;
     assert_eq!((listed.archives.len(), listed.incomplete.len()), (0, 2));
-    // And yet somebody wrote here: it is no place for a birth.
+    // The partial uploads still block bootstrap.
     assert_eq!(listed.others(), Others::Ours);
 }
 
@@ -282,13 +282,13 @@ async fn a_store_that_fails_while_the_data_is_written_is_named_as_the_reason() {
         let WriteError::Data(error) = &error else { panic!("{fault:?}: {error:?}") };
         assert_eq!(matches!(error, StoreError::Ambiguous { .. }), fault == Fault::LostReply { written: true });
         store.heal();
-        // No manifest without its data, whatever happens.
+        // No manifest is ever written without its data.
         let left = contents(&store).await;
         assert_eq!((left.archives.len(), left.damaged.len()), (0, 0));
     }
 }
 
-/// A source that gives what it has and then nothing, for ever.
+/// A source that yields its bytes and then stalls forever.
 struct Stalled<'a>(&'a [u8]);
 
 impl AsyncRead for Stalled<'_> {
@@ -297,7 +297,7 @@ impl AsyncRead for Stalled<'_> {
     }
 }
 
-/// While etcd stalls, a transaction stays open in it: a store that has failed must not prolong that.
+/// A stalled snapshot keeps a transaction open in etcd, so a store failure must abort it promptly.
 #[tokio::test]
 async fn a_store_that_fails_does_not_wait_for_a_snapshot_that_stalls() {
     let store = FolderStore::new("/nonexistent/share", Base::MustExist);
@@ -311,7 +311,7 @@ async fn a_store_that_fails_does_not_wait_for_a_snapshot_that_stalls() {
     }
 }
 
-/// The same for a thread that has seen enough.
+/// An encoder error must also abort a stalled stream promptly.
 #[tokio::test]
 async fn a_snapshot_that_is_none_is_not_waited_for() {
     let (store, zeros) = (MemoryStore::new(), vec![0; 1 << 20]);
@@ -336,7 +336,7 @@ async fn a_manifest_whose_reply_was_lost_is_looked_at() {
     assert_eq!(error.disposition(), Disposition::LookAgain, "{error:?}");
 }
 
-/// A nonce that is used twice is a mistake; it must not cost the first archive.
+/// Reusing a nonce is a bug, but must not destroy the first snapshot.
 #[tokio::test]
 async fn a_second_archive_of_the_same_name_changes_nothing() {
     let store = MemoryStore::new();
@@ -354,7 +354,7 @@ async fn a_download_that_breaks_goes_on_where_it_broke() {
     let path = folder.path.join("snap.db");
     archive::fetch(&store, &Keys::default(), &written, FORM, &path).await.unwrap();
     assert!(std::fs::read(&path).unwrap() == snapshot());
-    // The same where the store is away for a moment.
+    // A brief store outage is retried too.
     store.fail_on(".zst", Fault::Down, 2);
     archive::fetch(&store, &Keys::default(), &written, FORM, &folder.path.join("later.db")).await.unwrap();
     std::fs::remove_file(folder.path.join("later.db")).unwrap();
@@ -367,7 +367,7 @@ async fn a_download_that_breaks_goes_on_where_it_broke() {
     assert_eq!(folder.names(), ["snap.db"]);
 }
 
-/// S15, S2: that nobody can look is never evidence about an archive.
+/// S15 S2: a failure to read a snapshot is not evidence that it is corrupt.
 #[tokio::test]
 async fn a_check_that_cannot_look_records_nothing() {
     let store = MemoryStore::new();
@@ -399,7 +399,7 @@ async fn a_record_whose_reply_was_lost_is_written_once() {
     }
 }
 
-/// S22: a hostile manifest does not fill the disk.
+/// S22: a malicious manifest cannot fill the disk.
 #[tokio::test]
 async fn a_database_that_cannot_fit_is_not_begun() {
     let (store, folder) = (MemoryStore::new(), Folder::new());
@@ -436,7 +436,7 @@ async fn damaged_data_is_refused_recorded_and_leaves_no_file() {
     assert!(matches!(error, FetchError::NoData { .. }) && error.is_damage());
 }
 
-/// S2: empty, old, damaged, unreadable and unreachable are five different answers.
+/// S2: empty, Go e2d, damaged, unreadable and incomplete contents are all distinguished.
 #[tokio::test]
 async fn the_catalogue_tells_everything_apart() {
     let store = MemoryStore::new();
@@ -514,7 +514,7 @@ async fn the_catalogue_tells_everything_apart() {
     assert_eq!(choice.passed_over.len(), 9);
 }
 
-/// S2: what cannot be read is never left out.
+/// S2: a store failure never results in a partial catalogue.
 #[tokio::test]
 async fn a_catalogue_that_cannot_be_read_whole_is_an_error() {
     let memory = MemoryStore::new();
@@ -545,14 +545,14 @@ async fn a_catalogue_that_cannot_be_read_whole_is_an_error() {
     }
 }
 
-/// What is odd about a store's lists.
+/// A way in which a store misbehaves.
 #[derive(Clone, Copy, Debug)]
 enum Odd {
-    /// They lack the data, because it was written after they had passed its key.
+    /// Listings omit data objects, as if those were written after the listing had passed their keys.
     Overtaken,
-    /// They say that there is more, and begin again.
+    /// Every listing restarts from the first key, and claims to have more pages.
     Endless,
-    /// They are all that can still be had.
+    /// Listings succeed, but reads are denied.
     Forbidding,
 }
 
@@ -617,7 +617,7 @@ impl Store for OddStore {
     }
 }
 
-/// A list is no snapshot of a store: data that was written while it ran is not missing.
+/// Listings are not atomic, so a data object written during one must not be reported as missing.
 #[tokio::test]
 async fn an_archive_that_was_written_during_the_list_is_whole() {
     let memory = MemoryStore::new();
@@ -627,7 +627,7 @@ async fn an_archive_that_was_written_during_the_list_is_whole() {
     assert!(listed.find(written.id).is_some(), "{:?}", listed.damaged);
 }
 
-/// S22: a store that answers nonsense costs neither time nor memory.
+/// S22: broken pagination cannot cause an endless loop or unbounded memory use.
 #[tokio::test]
 async fn a_list_that_never_ends_is_malformed() {
     let (empty, full) = (MemoryStore::new(), MemoryStore::new());
@@ -639,7 +639,7 @@ async fn a_list_that_never_ends_is_malformed() {
     }
 }
 
-/// The whole way through a folder, with the real file system in every step.
+/// Writes, verifies, selects and fetches a snapshot on a real file system.
 #[tokio::test]
 async fn a_folder_does_as_well_as_memory() {
     let (folder, out) = (Folder::new(), Folder::new());
@@ -658,7 +658,7 @@ async fn a_folder_does_as_well_as_memory() {
     assert!(std::fs::read(out.path.join("snap.db")).unwrap() == snapshot());
 }
 
-/// The record of another archive's check is not this one's, even under its name.
+/// A result copied from another snapshot, or in an unknown format, leaves the snapshot unverified.
 #[tokio::test]
 async fn a_check_of_other_bytes_counts_for_nothing() {
     let store = MemoryStore::new();

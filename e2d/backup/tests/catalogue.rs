@@ -52,7 +52,7 @@ fn manifest(revision: i64) -> Manifest {
     }
 }
 
-/// Plants an archive that looks whole to whoever does not read its data.
+/// Inserts a snapshot with a valid manifest and dummy data of the right size.
 fn plant(store: &MemoryStore, revision: i64) -> Archive {
     plant_as(store, manifest(revision))
 }
@@ -65,7 +65,7 @@ fn plant_as(store: &MemoryStore, manifest: Manifest) -> Archive {
     archive
 }
 
-/// Plants the record of a read-back.
+/// Inserts a verification result.
 fn record(store: &MemoryStore, archive: &Archive, outcome: Outcome) {
     let check = Check {
         format: FORMAT,
@@ -103,7 +103,8 @@ async fn contents(memory: &MemoryStore) -> Contents {
     catalogue::read(&store, &Keys::default()).await.unwrap()
 }
 
-/// S2 S15: a record that nobody can read hides no other archive, and its own is not passed over in silence.
+/// S2 S15: an unreadable verification result affects no other snapshot, and is reported as the reason for skipping its
+/// own.
 #[tokio::test]
 async fn a_record_that_cannot_be_read_counts_for_nothing_and_hides_nothing() {
     for (fault, why) in [(Fault::Denied, "access denied"), (Fault::Spoilt, "Input/output error")] {
@@ -122,8 +123,7 @@ async fn a_record_that_cannot_be_read_counts_for_nothing_and_hides_nothing() {
     }
 }
 
-/// S15: what went wrong when it was restored for practice does not count, however often it is read back, until another drill
-/// finds no fault with it.
+/// S15: a failed restore drill overrides later verifications, until another drill succeeds.
 #[tokio::test]
 async fn what_failed_a_drill_is_not_verified() {
     let memory = MemoryStore::new();
@@ -143,7 +143,7 @@ async fn what_failed_a_drill_is_not_verified() {
     assert!(!drilled(&plant(&memory, 30), DrillResult::Equal(Took::default())).await, "nobody has read it back");
 }
 
-/// S2: a backup is there, whoever may read it.
+/// S2: a snapshot that this user cannot read still counts as an existing backup.
 #[tokio::test]
 async fn an_archive_whose_manifest_cannot_be_read_is_there_all_the_same() {
     let memory = MemoryStore::new();
@@ -162,7 +162,7 @@ async fn an_archive_whose_manifest_cannot_be_read_is_there_all_the_same() {
     assert_eq!((all.archives.len(), all.others()), (0, Others::Ours), "{all:?}");
 }
 
-/// A store that remembers which objects were read, and where each list began.
+/// A store that records the keys that were read, and the start key of each listing.
 #[derive(Debug)]
 struct Counting(MemoryStore, Arc<Mutex<Vec<Key>>>, Mutex<Vec<Option<Key>>>);
 
@@ -213,7 +213,7 @@ impl Store for Counting {
     }
 }
 
-/// Somebody who looks again and again.
+/// A catalogue reader on a store that records its reads.
 struct Looker {
     memory: MemoryStore,
     read: Arc<Mutex<Vec<Key>>>,
@@ -227,10 +227,10 @@ impl Looker {
         Self { memory, read, reader: Reader::new(store, Keys::default(), keep) }
     }
 
-    /// Looks, and tells which objects were read for it.
+    /// Reads the catalogue, and returns it with the keys of the objects that were fetched.
     async fn look(&mut self) -> (Contents, Vec<Key>) {
         let contents = self.reader.read().await.unwrap();
-        // It shows what one who looks for the first time would see.
+        // The cached result must equal an uncached read.
         if contents.left_out == 0 {
             assert_eq!(contents, self::contents(&self.memory).await);
         }
@@ -240,7 +240,7 @@ impl Looker {
     }
 }
 
-/// The bytes of a manifest never change, and a check is read again when it was replaced.
+/// A manifest is read once, and a verification result again only after it is replaced.
 #[tokio::test]
 async fn a_look_reads_what_is_new_and_nothing_twice() {
     let mut looker = Looker::new(100);
@@ -252,7 +252,7 @@ async fn a_look_reads_what_is_new_and_nothing_twice() {
     let new = plant(&looker.memory, 21);
     let (contents, read) = looker.look().await;
     assert_eq!((contents.archives.len(), read), (21, vec![new.name().key(Part::Manifest)]));
-    // The same size, so that only the store's word tells.
+    // The size is the same, so only the listing's stamp reveals the change.
     let check = archives[3].name().key(Part::Check);
     record(&looker.memory, &archives[3], sound(5));
     let (contents, read) = looker.look().await;
@@ -265,7 +265,7 @@ async fn a_look_reads_what_is_new_and_nothing_twice() {
     let (contents, read) = looker.look().await;
     assert_eq!((contents.find(archives[3].id).unwrap().verified.as_ref(), read), (None, vec![]));
 
-    // Nobody should, and whoever does is not believed to be who was there before.
+    // Manifests should never change, but one that does is read again.
     let manifest = archives[7].name().key(Part::Manifest);
     let before = looker.memory.get(&manifest, 9999).await.unwrap().unwrap().bytes;
     looker.memory.plant(manifest.clone(), vec![b' '; before.len()]);
@@ -277,7 +277,7 @@ async fn a_look_reads_what_is_new_and_nothing_twice() {
     looker.memory.plant(manifest.clone(), before);
     let (contents, read) = looker.look().await;
     assert_eq!((contents.archives.len(), contents.damaged.len(), read), (21, 0, vec![manifest]));
-    // An upload that failed while the store was away may leave its key.
+    // An upload that failed during a store outage may leave only its data key.
     for part in [Part::Manifest, Part::Data] {
         looker.memory.delete(&archives[8].name().key(part)).await.unwrap();
     }
@@ -289,7 +289,7 @@ fn check_of(archive: &Archive) -> Key {
     archive.name().key(Part::Check)
 }
 
-/// What was not read is not known: neither that nothing is there, nor that it is as it was.
+/// A failed read is not cached, either as missing or as unchanged.
 #[tokio::test]
 async fn what_could_not_be_read_is_read_by_the_next_look() {
     let mut looker = Looker::new(100);
@@ -309,7 +309,7 @@ async fn what_could_not_be_read_is_read_by_the_next_look() {
     assert_eq!(looker.look().await.1, []);
 }
 
-/// S2 S22: more archives than anybody looks at are no reason to see none; the newest are seen, and the rest is said.
+/// S2 S22: above the reader's limit, the newest snapshots are listed and the rest are counted.
 #[tokio::test]
 async fn of_too_many_archives_the_newest_are_seen() {
     let mut looker = Looker::new(3);
@@ -329,8 +329,7 @@ async fn of_too_many_archives_the_newest_are_seen() {
     assert_eq!(choose(&contents, &WANTED).chosen.unwrap().archive.id, newest.id);
 }
 
-/// The newest archive of one epoch, read back or not; what cannot be restored is passed over, and what lies in other
-/// epochs is not asked.
+/// Finds an epoch's newest snapshot, verified or not. Unusable snapshots are skipped, and other epochs are not read.
 #[tokio::test]
 async fn the_newest_of_an_epoch_is_found_by_reading_little() {
     let (memory, read) = (MemoryStore::new(), Arc::default());
@@ -349,12 +348,12 @@ async fn the_newest_of_an_epoch_is_found_by_reading_little() {
     assert_eq!(read.lock().unwrap().len(), 2, "one manifest and one record");
     plant(&memory, 10);
     assert_eq!(newest(1).await, (Some((10, false)), vec![]));
-    // Damaged, and without its manifest.
+    // Add one damaged snapshot and one without a manifest.
     let (damaged, half) = (plant(&memory, 11), plant(&memory, 12));
     record(&memory, &damaged, Outcome::Damaged { reason: "spoilt".to_owned() });
     memory.delete(&half.name().key(Part::Manifest)).await.unwrap();
     assert_eq!(newest(1).await, (Some((10, false)), vec![11]));
-    // And none of it is another cluster's.
+    // Another lineage sees none of these snapshots.
     let another = catalogue::newest(&store, &Keys::default(), LineageId(0xb0b), Epoch(1)).await.unwrap();
     assert_eq!(another, (None, vec![]));
 }
@@ -367,8 +366,7 @@ fn segment(store: &MemoryStore, cluster: u64, (follows, last): (i64, i64)) -> Ke
     name.key()
 }
 
-/// S3: how far one can go back to the moment of a loss is seen from names alone, again at each look, and no other cluster's changes
-/// fill a gap.
+/// S3: each poll computes the reachable revision from delta names alone. Another cluster's deltas never fill a gap.
 #[tokio::test]
 async fn segments_lead_on_from_the_newest_archive() {
     let store = MemoryStore::new();
@@ -392,7 +390,7 @@ async fn segments_lead_on_from_the_newest_archive() {
     assert_eq!(reaches(&reader.read().await.unwrap()), [10, 21, 30]);
 }
 
-/// S3 T4: recorded changes that somebody deletes are missed within a minute, and lead nowhere any more.
+/// S3 T4: deleted deltas are noticed within a minute, and no longer count as reachable.
 #[tokio::test(start_paused = true)]
 async fn segments_that_are_gone_are_missed() {
     let store = MemoryStore::new();
@@ -411,7 +409,7 @@ async fn segments_that_are_gone_are_missed() {
     assert_eq!(reaches().await, 10);
 }
 
-/// Plants an archive that was verified, and taken so many hours ago.
+/// Inserts a verified snapshot that was taken `hours` ago.
 fn aged(store: &MemoryStore, lineage: LineageId, revision: i64, hours: i64) -> Archive {
     let created_at = Timestamp::from_second(NOW - hours * 3600).unwrap();
     let archive = plant_as(store, Manifest { lineage, created_at, ..manifest(revision) });
@@ -421,7 +419,7 @@ fn aged(store: &MemoryStore, lineage: LineageId, revision: i64, hours: i64) -> A
 
 const NOW: i64 = 1_800_000_000;
 
-/// The lineage whose clusters have the ids 0xb, which has ended, and 0xc.
+/// Returns a lineage with the past cluster ID 0xb and the current cluster ID 0xc.
 fn lineage() -> Lineage {
     let claim = Claim {
         nonce: Nonce(1),
@@ -450,12 +448,12 @@ fn lineage() -> Lineage {
     }
 }
 
-/// S14: what no rule keeps goes, with its keys; what a restore needs, what is somebody else's and what nobody can judge stays. A crash after any
-/// object leaves what the next try takes away.
+/// S14: pruning deletes expired backups and their keys. It keeps what a restore needs, other lineages' backups, and
+/// objects with no known owner. After a crash at any object, the next run finishes the job.
 #[tokio::test]
 async fn only_what_is_ours_and_over_is_deleted() {
     let store = MemoryStore::new();
-    // Two years ago, and the newest three.
+    // Two snapshots from two years ago, and the three newest.
     let old = [10, 11].map(|revision| aged(&store, LINEAGE, revision, 2 * 365 * 24 + revision));
     let newest = [20, 21, 22].map(|revision| aged(&store, LINEAGE, revision, 9000 - revision));
     let theirs = aged(&store, LineageId(0xdef), 5, 99_999);
@@ -483,7 +481,7 @@ async fn only_what_is_ours_and_over_is_deleted() {
         let object = Lineage { seq, nonce: Nonce(seq.into()), ..lineage() };
         store.plant(Key::new(lineage::KEY).unwrap(), object.encode(""));
     };
-    // Somebody has ordered something since.
+    // The lineage object has changed, as after an operator request.
     planted(6);
     let (before, refused) = (find().await, retention::delete(&shared, &find().await, &lineage()).await);
     assert!(matches!(refused, Err(StoreError::Conflict { .. })) && find().await == before, "{refused:?}");
@@ -521,7 +519,7 @@ async fn older_snapshots_reach_the_end_once_newer_ones_are_marked_damaged() {
     }
 }
 
-/// Plants the delta of a cluster that writes one revision a second.
+/// Inserts one delta of a cluster that writes one revision a second.
 fn delta(store: &MemoryStore, epoch: u64, second: i64) -> Key {
     let stream = Stream { epoch: Epoch(epoch), cluster: ClusterId(0xc) };
     let (follows, last) = (Revision(second - 1), Revision(second));

@@ -20,7 +20,7 @@ fn manifest(encoded: Encoded) -> Manifest {
     Manifest { plain: encoded.plain, stored: encoded.stored, ..golden() }
 }
 
-/// Bytes that pass for a database: whole pages, and the magic number in its place.
+/// Makes bytes look like a database to the codec: whole pages, with bbolt's magic number.
 fn database(mut bytes: Vec<u8>) -> Vec<u8> {
     bytes.resize((bytes.len() / 512 + 1) * 512, 7);
     bytes[16..20].copy_from_slice(&0xED0C_DAED_u32.to_le_bytes());
@@ -42,7 +42,7 @@ fn unpacked(stored: &[u8], manifest: &Manifest) -> Result<Vec<u8>, DecodeError> 
     decode(stored, manifest, None, &mut plain).map(|()| plain)
 }
 
-/// Gives a few bytes at a time.
+/// A reader that returns only a few bytes per call.
 struct Dribble<'a>(&'a [u8], usize);
 
 impl Read for Dribble<'_> {
@@ -77,7 +77,7 @@ proptest! {
         }
     }
 
-    /// S22, S15: one flipped bit anywhere, and it is not the archive any more, and why is said.
+    /// S22 S15: any flipped bit is reported as a checksum mismatch.
     #[test]
     fn a_flipped_bit_in_the_data_is_refused_by_its_digest(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
         let (manifest, mut stored) = packed(&database, Compression::default());
@@ -87,8 +87,8 @@ proptest! {
         prop_assert!(refused);
     }
 
-    /// The same for somebody who can also make the stored digest fit: zstd's own rules, the frame's
-    /// checksum or the database's digest find it, or the flip changed nothing that was stored.
+    /// If the stored checksum is forged too, zstd's format checks, the frame checksum or the database checksum detect
+    /// the flip, unless it does not change the output.
     #[test]
     fn a_flipped_bit_is_found_behind_a_fitting_digest_too(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
         let (mut manifest, mut stored) = packed(&database, Compression::default());
@@ -123,7 +123,7 @@ proptest! {
         prop_assert!(refused);
     }
 
-    /// S22: no bytes make the parser panic.
+    /// S22
     #[test]
     fn damaged_manifests_never_panic(damage in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..8), cut in any::<prop::sample::Index>()) {
         let mut bytes = GOLDEN.to_vec();
@@ -141,7 +141,7 @@ proptest! {
     }
 }
 
-/// Every single bit of a manifest: it is refused, or it is another archive.
+/// Flipping any bit of a manifest either makes it invalid or changes the snapshot's ID.
 #[test]
 fn a_flipped_bit_in_the_manifest_never_keeps_the_archives_name() {
     let original = Manifest::decode(GOLDEN).unwrap();
@@ -154,7 +154,7 @@ fn a_flipped_bit_in_the_manifest_never_keeps_the_archives_name() {
     }
 }
 
-/// The format's first version, as it was shipped. Neither the bytes nor the names may ever change.
+/// The golden file is format 1 as released. Its bytes, ID and object key must never change.
 #[test]
 fn the_first_manifest_is_still_read_and_written() {
     let Archive { id, manifest } = Manifest::decode(GOLDEN).unwrap();
@@ -253,7 +253,7 @@ fn an_encrypted_archive_is_refused_without_its_key() {
     assert!(!error.is_damage());
 }
 
-/// Counts what it is given and keeps nothing.
+/// A writer that counts and discards its input.
 #[derive(Default)]
 struct Counter(u64);
 
@@ -276,7 +276,7 @@ fn lying(stored: &[u8], plain_bytes: u64) -> Manifest {
     manifest
 }
 
-/// S22: bytes that grow ten thousandfold grow no further than the manifest says.
+/// S22: highly compressed data cannot expand beyond the size in the manifest.
 #[test]
 fn a_bomb_is_stopped_at_the_manifests_size() {
     let stored = zstd::encode_all(io::repeat(0).take(200 << 20), 1).unwrap();
@@ -319,7 +319,7 @@ fn a_database_that_is_not_the_manifests_is_refused_by_its_digest() {
     assert!(matches!(unpacked(&stored, &manifest), Err(DecodeError::PlainSize { .. })));
 }
 
-/// A store or a disk that fails says nothing about the archive.
+/// A store or disk failure does not mean that the snapshot is corrupt.
 #[test]
 fn trouble_with_either_side_is_no_damage() {
     struct Failing;

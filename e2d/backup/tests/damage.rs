@@ -20,18 +20,17 @@ use std::sync::atomic::AtomicU64;
 
 const STREAM: Stream = Stream { epoch: Epoch(1), cluster: ClusterId(0xc) };
 const LINEAGE: LineageId = LineageId(0xabc);
-/// How many revisions each segment holds.
 const STEP: i64 = 10;
-/// How many bytes of each object are changed, one at a time, the first and the last among them.
+/// The number of offsets at which each object is corrupted, one at a time, including its first and last byte.
 const PLACES: usize = 6;
 
-/// Two archives, with a segment behind each, and a folder for what is restored.
+/// A store with two snapshots, each followed by a delta, and a directory to restore into.
 struct Shelf {
     store: Arc<dyn Store>,
     keys: Keys,
     folder: tempfile::TempDir,
     archives: Vec<Archive>,
-    /// All that ever changed.
+    /// Every record ever written, to compare restores against.
     history: Vec<Record>,
 }
 
@@ -40,7 +39,7 @@ fn records(path: &Utf8Path) -> Vec<Record> {
     database.since(Revision(0)).unwrap().map(Result::unwrap).collect()
 }
 
-/// Puts, one a revision.
+/// Generates one put per revision.
 fn changes(after: Revision) -> Vec<Record> {
     let put = |n: i64| {
         let revision = after.0 + n;
@@ -101,7 +100,7 @@ impl Shelf {
         self.read_back().await;
     }
 
-    /// What a node does with each archive, and a person with one that does not come back.
+    /// Verifies every snapshot, as a node does after an upload and an operator does after a failed restore.
     async fn read_back(&self) {
         let folder = Utf8Path::from_path(self.folder.path()).unwrap();
         for archive in &self.archives {
@@ -120,7 +119,8 @@ impl Shelf {
         writer.put(&writer.pack(segment, Timestamp::UNIX_EPOCH).await.unwrap()).await.unwrap();
     }
 
-    /// Restores the newest that is there, as a node does that has nothing else: up to where it came.
+    /// Restores the newest backup as a node with an empty disk would, checks the records, and returns the revision
+    /// reached.
     async fn restore(&self) -> Result<Revision, Box<dyn Error>> {
         let contents = catalogue::read(&self.store, &self.keys).await?;
         let wanted =
@@ -136,7 +136,7 @@ impl Shelf {
         Ok(reached)
     }
 
-    /// Changes an object, and gives what it was.
+    /// Modifies an object, and returns its previous content.
     async fn change(&self, key: &Key, change: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
         let found = self.store.get(key, 1 << 20).await.unwrap().unwrap();
         let mut bytes = found.bytes.clone();
@@ -146,15 +146,16 @@ impl Shelf {
     }
 }
 
-/// S15 S22: each object of archives, their checks and keys, and of recorded changes, damaged at its beginning, its end and between, cut off, and lengthened. What is wrong with an archive
-/// costs nothing, once it was read back: the one before it leads as far.
+/// S15 S22: corrupts, truncates and extends each object: snapshot data, manifests, verification results, keys and
+/// deltas. A corrupt snapshot loses no data once it is verified again, because the previous one and its deltas reach
+/// the same revision.
 #[tokio::test]
 async fn a_changed_byte_never_restores_anything_else() {
     let shelf = Shelf::new().await;
     let end = shelf.end();
     assert_eq!(shelf.restore().await.unwrap(), end);
     let objects = shelf.store.list(&Prefix::default(), None, 100).await.unwrap().entries;
-    // Two archives of four objects, two segments, and the key of each.
+    // Two snapshots of four objects each, and two deltas with one data key each.
     assert_eq!(objects.len(), 12, "{objects:?}");
     for object in objects {
         let last = object.size_bytes as usize - 1;
@@ -181,11 +182,12 @@ async fn a_changed_byte_never_restores_anything_else() {
     assert_eq!(shelf.restore().await.unwrap(), end, "all is as it was");
 }
 
-/// S15: a read-back that is said to have found less than the archive claims was none: what was recorded behind it counts.
+/// S15: a verification result with a lower revision than the manifest's is ignored, so the deltas after the snapshot
+/// still apply.
 #[tokio::test]
 async fn a_check_that_cannot_be_true_counts_for_nothing() {
     let shelf = Shelf::new().await;
-    // The other archive, and what leads from it to this one, went by retention.
+    // Simulate pruning of the older snapshot and its delta.
     let [older, newer] = &shelf.archives[..] else { unreachable!() };
     shelf.store.delete(&older.name().key(Part::Manifest)).await.unwrap();
     let segments = segment::list(&*shelf.store, STREAM, older.manifest.revision).await.unwrap();

@@ -147,8 +147,8 @@ fn a_revision_that_is_not_held_is_refused() {
     }
 }
 
-/// S9: after a restore that raises the revision, it is the raised one that is found, and what was before
-/// is compacted away. The record that raises it is no key.
+/// S9: after a restore with a revision bump, the database has the bumped revision, and everything earlier is compacted.
+/// The bump marker does not count as a key.
 #[test]
 fn a_raised_revision_is_found() {
     let (before, expected) = facts_of("etcd-3.6");
@@ -160,12 +160,12 @@ fn a_raised_revision_is_found() {
     assert!(latest(&mut database, None) == keys(&expected["kvs"]));
 }
 
-/// etcd itself does so: when all that was newest has been compacted away, the compaction is the revision.
+/// As in etcd, the compacted revision is the current one if compaction removed the latest records.
 #[test]
 fn a_compaction_above_the_last_change_is_the_revision() {
     for name in ["scheduledCompactRev", "finishedCompactRev"] {
         let mut bytes = data("etcd-3.6/snap.db");
-        // A key and its value lie side by side in each page; the older copies of the page are free ones.
+        // A value directly follows its key in a page. Other matches are stale copies in free pages.
         let key = [name.as_bytes(), &0_i64.to_be_bytes()[..4]].concat();
         let places: Vec<usize> = (0..bytes.len() - key.len()).filter(|at| bytes[*at..].starts_with(&key)).collect();
         for place in places {
@@ -194,13 +194,13 @@ fn a_database_that_was_cut_off_is_refused() {
 
 const PAGE: usize = 4096;
 
-/// The first page of a kind, by its number.
+/// Returns the ID of the first page of this type that is in use.
 fn page_of_kind(bytes: &[u8], kind: u16) -> usize {
     let is = |page: &usize| {
         let header = &bytes[page * PAGE..];
         header[..8] == (*page as u64).to_le_bytes() && header[8..10] == kind.to_le_bytes()
     };
-    // The tree's own branches are the ones that its root bucket leads to; a damaged free page would change nothing.
+    // Skip free pages, because corrupting them has no effect.
     (2..bytes.len() / PAGE).filter(is).find(|page| reading_fails_without(bytes, *page)).unwrap()
 }
 
@@ -221,7 +221,7 @@ fn rule(bytes: Vec<u8>) -> &'static str {
     }
 }
 
-/// S22: each rule of a page, broken by itself.
+/// S22: violates each page invariant in turn.
 #[test]
 fn each_broken_rule_of_a_page_is_named() {
     let good = data("etcd-3.6/snap.db");
@@ -240,17 +240,17 @@ fn each_broken_rule_of_a_page_is_named() {
     assert_eq!(rule(with(leaf + 12, &[0xff, 0xff])), "overflow pages extend past the end of the file");
     assert_eq!(rule(with(leaf + 16 + 4, &[0, 0, 0, 1])), "key is out of bounds");
     assert_eq!(rule(with(leaf + 16 + 12, &[0, 0, 0, 1])), "value is out of bounds");
-    // The second child of the branch becomes the first one again, and the branch itself.
+    // Point the branch's second child at its first child, and then its first child at the branch itself.
     let first_child: [u8; 8] = good[branch + 24..branch + 32].try_into().unwrap();
     assert_eq!(rule(with(branch + 40, &first_child)), "page is referenced twice");
     assert_eq!(rule(with(branch + 24, &((branch / PAGE) as u64).to_le_bytes())), "page is referenced twice");
     assert_eq!(rule(with(branch + 24, &u64::MAX.to_le_bytes())), "page is out of bounds");
     assert_eq!(rule(with(branch + 24, &1_u64.to_le_bytes())), "page is out of bounds");
-    // The two first children change places.
+    // Swap the first two children.
     let mut swapped = with(branch + 24, &good[branch + 40..branch + 48]);
     swapped[branch + 40..branch + 48].copy_from_slice(&first_child);
     assert_eq!(rule(swapped), "keys out of order");
-    // The second child's keys are in order, but the branch says that they begin later: a look-up would miss them.
+    // Raise the separator above the second child's first key. The keys are still sorted, but a lookup would miss them.
     let second = branch + 32;
     let key = second + u32::from_le_bytes(good[second..second + 4].try_into().unwrap()) as usize;
     assert_eq!(rule(with(key + 16, &[good[key + 16] + 1])), "keys out of order");
@@ -259,7 +259,7 @@ fn each_broken_rule_of_a_page_is_named() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 200, ..ProptestConfig::default() })]
 
-    /// S22: whatever a database has become, reading it ends, and ends without a panic.
+    /// S22: reading a corrupt database always terminates without a panic.
     #[test]
     fn damaged_databases_never_panic(
         which in 0_usize..4,
@@ -271,7 +271,8 @@ proptest! {
         let mut bytes = data(files[which]);
         for (index, byte) in damage {
             let at = index.index(bytes.len());
-            // Headers and first elements of pages are where a damage leads astray; meta pages are summed.
+            // Target page headers and first elements, where corruption misleads the parser. Skip the meta pages, which
+            // have checksums.
             let at = if headers { (at / PAGE).max(2) * PAGE + at % 64 } else { at };
             if let Some(place) = bytes.get_mut(at) {
                 *place = byte;

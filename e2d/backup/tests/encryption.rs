@@ -69,7 +69,7 @@ async fn change(store: &MemoryStore, archive: &Archive, part: Part, change: impl
     store.put(&key, &found.bytes, Condition::Matches(found.version)).await.unwrap();
 }
 
-/// S15 S19: an archive is verified and comes back with its key; its data holds nothing of the database.
+/// S15 S19: an encrypted snapshot verifies and round-trips with its key, and is not stored as plain zstd.
 #[tokio::test]
 async fn who_has_the_key_reads_it() {
     for master in [file(1), passphrase("correct horse battery staple")] {
@@ -90,7 +90,7 @@ fn is_encrypted(data: &[u8]) -> bool {
     data[..4] != [0x28, 0xb5, 0x2f, 0xfd]
 }
 
-/// S2 S21: without the key, or with another, it is there and cannot be read, and the missing key is named.
+/// S2 S21: without the right master key, a snapshot is listed as unreadable, and the error names the missing key.
 #[tokio::test]
 async fn who_has_another_key_is_told_which() {
     let store = MemoryStore::new();
@@ -114,7 +114,7 @@ async fn who_has_another_key_is_told_which() {
     );
 }
 
-/// S15 S16: whoever has the store and no key cannot make one archive pass for another, nor for more than it is.
+/// S15 S16: write access to the store is not enough to change a snapshot's identity or metadata.
 #[tokio::test]
 async fn a_manifest_that_was_changed_opens_nothing() {
     let (store, keys) = (MemoryStore::new(), keys(&[file(1)]));
@@ -134,7 +134,7 @@ async fn a_manifest_that_was_changed_opens_nothing() {
     assert!(fetch(&store, &keys, &written).await.is_ok());
 }
 
-/// While keys are changed both open, and the first wraps.
+/// During key rotation, both keys decrypt and the first wraps new data keys.
 #[tokio::test]
 async fn a_former_key_opens_what_it_wrapped() {
     let store = MemoryStore::new();
@@ -148,7 +148,7 @@ async fn a_former_key_opens_what_it_wrapped() {
     assert_eq!(contents(&store, &both).await.archives.len(), 2);
 }
 
-/// S15: who encrypts takes no archive that anybody could have written.
+/// S15: anyone with access to the store could have written an unencrypted snapshot.
 #[tokio::test]
 async fn who_encrypts_takes_nothing_in_clear() {
     let store = MemoryStore::new();
@@ -158,7 +158,7 @@ async fn who_encrypts_takes_nothing_in_clear() {
     assert_eq!(contents(&store, &Keys::default()).await.archives.len(), 1);
 }
 
-/// S15 S22: a byte changed, a cut, and the data of another archive with the right size and digest are all found.
+/// S15 S22: covers a flipped bit, truncation, and another snapshot's data with a matching size and checksum.
 #[tokio::test]
 async fn nothing_is_changed_unseen() {
     let keys = keys(&[file(1)]);
@@ -169,7 +169,7 @@ async fn nothing_is_changed_unseen() {
         change(&store, &written, Part::EncryptedData, spoil).await;
         assert!(fetch(&store, &keys, &written).await.unwrap_err().is_damage());
     }
-    // Somebody who can write to the store, and makes all digests fit.
+    // An attacker with write access substitutes another snapshot's data, and forges the checksums.
     let store = MemoryStore::new();
     let (one, other) = (write(&store, &keys, 1).await, write(&store, &keys, 2).await);
     let data = store.get(&other.name().key(Part::EncryptedData), 1 << 20).await.unwrap().unwrap().bytes;
@@ -177,14 +177,14 @@ async fn nothing_is_changed_unseen() {
     let forged = Manifest { stored: other.manifest.stored, ..one.manifest.clone() };
     let forged = Manifest::decode(&forged.encode()).unwrap();
     assert!(fetch(&store, &keys, &forged).await.unwrap_err().is_damage(), "the data of another archive was taken");
-    // The same with its key.
+    // The attacker substitutes that snapshot's data key too.
     let key = store.get(&other.name().key(Part::Key), 1 << 20).await.unwrap().unwrap().bytes;
     change(&store, &one, Part::Key, |found| *found = key).await;
     let error = fetch(&store, &keys, &forged).await.unwrap_err();
     assert!(matches!(error, FetchError::Key(KeyError::Master { .. })), "{error:?}");
 }
 
-/// S22: a key that is missing or nonsense is named, and a wrapping that asks for all memory is not tried.
+/// S22: a missing or malformed data key is reported, and an excessive scrypt cost is rejected without being tried.
 #[tokio::test]
 async fn a_key_object_is_not_trusted() {
     let (store, words) = (MemoryStore::new(), keys(&[passphrase("right")]));
@@ -205,7 +205,7 @@ async fn a_key_object_is_not_trusted() {
     assert!(contents(&store, &words).await.unreadable[0].reason.contains("missing from the backup store"));
 }
 
-/// S15: another master key opens everything once the keys are wrapped by it, and the archives are the same to the byte.
+/// S15: after rewrapping, the new master key alone decrypts everything, and the snapshots themselves are unchanged.
 #[tokio::test]
 async fn a_new_master_key_takes_over() {
     for (former, new) in [(file(1), file(2)), (passphrase("former"), passphrase("new")), (file(1), passphrase("new"))] {
@@ -227,7 +227,8 @@ async fn a_new_master_key_takes_over() {
     }
 }
 
-/// S3 S15: a wrong passphrase has the right name. The newest archive shows it, before anybody rests a restore on it.
+/// S3 S15: all passphrases have the same ID. The catalogue detects a wrong one on the newest snapshot, before a restore
+/// depends on it.
 #[tokio::test]
 async fn a_wrong_passphrase_is_found_in_time() {
     let store = MemoryStore::new();

@@ -21,7 +21,7 @@ fn key(text: &str) -> Key {
     Key::new(text).unwrap()
 }
 
-/// A racer; it ends with this value at the latest.
+/// A child process that writes to the store. It is killed on drop.
 struct Racer(Child);
 
 impl Racer {
@@ -54,7 +54,7 @@ fn store(folder: &Path) -> FolderStore {
     FolderStore::new(folder.to_str().unwrap(), Base::MustExist)
 }
 
-/// Races for every round's object, then adds to the counter.
+/// Races to create each round's object, and then increments the counter by compare-and-swap.
 async fn race(folder: &Path, store: &FolderStore) {
     let me = std::process::id().to_string();
     std::fs::write(folder.join(format!(".ready-{me}")), "").unwrap();
@@ -99,7 +99,7 @@ async fn racer(folder: &Path) {
     }
 }
 
-/// S1: the right to begin an epoch is taken by one, also among processes.
+/// S1: only one process can claim a new epoch.
 #[tokio::test]
 async fn of_several_processes_one_wins_every_time() {
     if let Some(folder) = std::env::var_os(FOLDER).map(PathBuf::from) {
@@ -131,8 +131,7 @@ fn name(entry: &std::io::Result<std::fs::DirEntry>) -> String {
     entry.as_ref().unwrap().file_name().into_string().unwrap()
 }
 
-/// What nothing but a real crash shows: the name never appears, the next writer is not hindered, and the
-/// leftover goes with it.
+/// After a real SIGKILL, the object never appears, and the next writer succeeds and removes the staged file.
 #[tokio::test]
 async fn a_killed_writer_leaves_nothing_that_looks_whole() {
     let temp = tempfile::tempdir().unwrap();

@@ -26,7 +26,7 @@ fn open(path: &Utf8Path) -> Database<File> {
     Database::open(File::open(path).unwrap()).unwrap()
 }
 
-/// A copy of a real database without its digest.
+/// A copy of a real database, without its SHA-256 trailer.
 struct Base {
     _folder: tempfile::TempDir,
     path: Utf8PathBuf,
@@ -42,7 +42,7 @@ fn base() -> Base {
     Base { _folder: folder, path, last }
 }
 
-/// What comes behind a revision: transactions of one to three puts, and deletions.
+/// Generates the records after a revision: transactions of one to three puts or deletes.
 fn history(after: Revision, revisions: i64) -> Vec<Record> {
     let mut records = Vec::new();
     for n in 1..=revisions {
@@ -71,7 +71,7 @@ fn joint(records: impl IntoIterator<Item = Record>, at: Revision) -> Digest {
     joint.digest()
 }
 
-/// The segment that leads from one revision to another.
+/// Builds the delta between two revisions.
 fn segment(base: &Base, all: &[Record], (follows, last): (Revision, Revision)) -> Arc<Segment> {
     let before = open(&base.path).since(follows).unwrap().map(Result::unwrap).collect::<Vec<_>>();
     let joint = joint(before.into_iter().chain(all.to_vec()), follows);
@@ -115,7 +115,7 @@ async fn compared(theirs: impl Fn(&mut Vec<Record>), cuts: &[(i64, i64)]) -> (Op
     (found.conflict.map(|revision| revision.0 - base.last.0), found.last_delta.0 - base.last.0)
 }
 
-/// S3: every record counts, also where the last shared revision is equal or the chain has a gap.
+/// S3: every record is compared, even if the last shared revision matches or the chain has a gap.
 #[tokio::test]
 async fn a_comparison_finds_the_first_revision_that_differs() {
     let last = base().last.0;
@@ -155,8 +155,7 @@ async fn a_comparison_skips_deltas_whose_key_is_missing() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(24))]
 
-    /// Two writers that wrote at one time, in portions of their own, make the same database, at each revision on the way. Nobody sees
-    /// from what it was made.
+    /// Concurrent writers with different delta boundaries produce the same database, at any target revision.
     #[test]
     fn any_portions_make_the_same(
         revisions in 1_i64..120,
@@ -195,7 +194,7 @@ proptest! {
     }
 }
 
-/// S15: where a segment is missing, it is said up to where the others lead, and nothing is made of the rest.
+/// S15: if a delta is missing, the error gives the last reachable revision, and later deltas are not applied.
 #[tokio::test]
 async fn a_missing_segment_is_a_gap() {
     let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
@@ -210,7 +209,8 @@ async fn a_missing_segment_is_a_gap() {
     assert_eq!(add(&store, &Keys::default(), &base, at(10).0).await.unwrap(), at(10));
 }
 
-/// S15: what one writer's segments do not give any more, another's do. Where none does, it is said up to where the rest leads, and that far it goes.
+/// S15: another writer's deltas replace a corrupt one. If none can, the error gives the last reachable revision, which
+/// can still be restored.
 #[tokio::test]
 async fn a_bad_segment_is_gone_around() {
     let (base, memory) = (base(), MemoryStore::new());
@@ -233,7 +233,7 @@ async fn a_bad_segment_is_gone_around() {
     assert_eq!(add(&store, &Keys::default(), &base, at(20).0).await.unwrap(), at(20));
 }
 
-/// S3 S17: a restore reads thousands of segments, and one that the store does not give at once does not end it.
+/// S3 S17: a restore reads thousands of deltas, so one transient error must not fail it.
 #[tokio::test]
 async fn a_segment_is_read_again() {
     let (base, memory) = (base(), MemoryStore::new());
@@ -248,7 +248,7 @@ async fn a_segment_is_read_again() {
     }
 }
 
-/// S15: a segment whose reply was lost, and which nobody could look for then, is found when it is tried again.
+/// S15: after a lost reply or an outage, retrying the upload finds the delta that is already stored.
 #[tokio::test]
 async fn a_segment_is_tried_again_until_it_is_there() {
     let (base, memory) = (base(), MemoryStore::new());
@@ -269,8 +269,8 @@ async fn a_segment_is_tried_again_until_it_is_there() {
     assert_eq!(add(&store, &keys(1), &base, end.0).await.unwrap(), end);
 }
 
-/// S15: a cluster whose history went back, and then went on another way under the same numbers, does not go on with what was stored
-/// before, wherever the two meet.
+/// S15: after a cluster rolls back and reuses revision numbers, its new deltas do not continue the old chain, whether
+/// they adjoin or overlap it.
 #[tokio::test]
 async fn another_history_is_not_gone_on_with() {
     for (follows, reason) in [(10, "at the end of the one before"), (5, "in the middle of the next")] {
@@ -293,7 +293,8 @@ async fn another_history_is_not_gone_on_with() {
     }
 }
 
-/// S15 S19 S22: without the key nothing is read, a new master key takes the old ones' place, and whoever encrypts takes nothing in clear.
+/// S15 S19 S22: deltas are unreadable without their key, survive master key rotation, and must be encrypted if
+/// encryption is on.
 #[tokio::test]
 async fn segments_are_as_secret_as_archives() {
     let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
@@ -318,7 +319,8 @@ async fn segments_are_as_secret_as_archives() {
     assert!(matches!(outcome, Err(ReplayError::Gap { reaches, .. }) if reaches == base.last), "{outcome:?}");
 }
 
-/// S15 S19: whoever encrypts goes on from what is encrypted. What lies there in clear is behind no record of theirs, for no restore of theirs takes it.
+/// S15 S19: with encryption on, a writer must not continue from unencrypted deltas, because a restore would not use
+/// them.
 #[tokio::test]
 async fn a_record_goes_on_from_what_a_restore_takes() {
     let store = Arc::new(MemoryStore::new()) as Arc<dyn Store>;

@@ -18,78 +18,72 @@ use serde::{Deserialize, Serialize};
 use std::error::Error;
 use std::sync::atomic::AtomicU64;
 
-/// The only format of the record that this version writes and reads.
+/// The only `.check` object format that this version reads and writes.
 const FORMAT: u32 = 1;
-/// The largest record that is read, in bytes.
+/// Maximum size of a `.check` object.
 pub(crate) const MAX_CHECK_BYTES: usize = 16 * 1024;
-/// The longest reason that is recorded, in characters.
 const MAX_REASON: usize = 500;
-/// How often the record is tried again when others write it too.
+/// Retries of a `.check` write that raced with another node's, or whose reply was lost.
 const ATTEMPTS: usize = 5;
 
-/// The record of an archive's last read-back.
+/// The result of a snapshot's latest verification, stored as its `.check` object.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Check {
-    /// 1.
+    /// The format version, currently 1.
     pub format: u32,
-    /// The archive that was read.
+    /// The ID of the snapshot that was checked.
     pub archive: ArchiveId,
-    /// The epoch of the archive.
+    /// The snapshot's epoch.
     pub epoch: Epoch,
-    /// Unlike that of any other state of the record.
+    /// Unique to each version of the object, as compare-and-swap requires.
     pub nonce: Nonce,
-    /// When, by the checker's clock. For people.
+    /// The time on the verifying node's clock. Informational only.
     pub checked_at: Timestamp,
-    /// The disk of the node that checked it.
+    /// The node that verified the snapshot.
     pub by: NodeId,
-    /// What was found.
     #[serde(flatten)]
     pub outcome: Outcome,
-    /// The last drill with it. It outlasts later checks: what they find says nothing of it.
+    /// The latest restore drill of this snapshot. Later checks preserve it, because they test something else.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drill: Option<Drill>,
 }
 
-/// A drill: the archive was restored for practice, with what was recorded after it, and compared with the cluster.
+/// A restore drill: the snapshot and its deltas were restored as a test, and compared with the cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Drill {
-    /// When it ended, by the clock of who did it. For people.
+    /// The time on the clock of the node that ran the drill. Informational only.
     pub ended_at: Timestamp,
-    /// The disk of the node that did it.
+    /// The node that ran the drill.
     pub by: NodeId,
-    /// Up to which revision.
+    /// The revision that was restored.
     pub revision: Revision,
-    /// What came of it.
     #[serde(flatten)]
     pub result: DrillResult,
 }
 
-/// What came of a drill.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "result", rename_all = "lowercase")]
 pub enum DrillResult {
-    /// A server on it served what the cluster held at that revision.
+    /// The restored etcd had the same data as the cluster at that revision.
     Equal(Took),
-    /// It held something else, or could not be restored. The archive does not count as verified.
+    /// The data differed or the restore failed. The snapshot does not count as verified.
     Failed {
-        /// Why, for people.
         reason: String,
     },
 }
 
-/// How long a restore takes, in milliseconds.
+/// The duration of each phase of a restore drill.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Took {
-    /// To bring the archive and the changes from the store.
+    /// Downloading the snapshot and the deltas.
     pub fetch_ms: u64,
-    /// To make a data directory of it.
+    /// Building the data directory.
     pub restore_ms: u64,
-    /// Until etcd served from that.
+    /// Starting etcd, until it served requests.
     pub start_ms: u64,
 }
 
 impl Took {
-    /// All of it.
     #[must_use]
     pub fn total_ms(&self) -> u64 {
         self.fetch_ms.saturating_add(self.restore_ms).saturating_add(self.start_ms)
@@ -97,7 +91,7 @@ impl Took {
 }
 
 impl Drill {
-    /// Why the archive is not to be trusted, if it is not.
+    /// Returns the reason if the drill failed.
     #[must_use]
     pub fn fault(&self) -> Option<&str> {
         match &self.result {
@@ -107,60 +101,55 @@ impl Drill {
     }
 }
 
-/// What was found.
+/// The outcome of verifying a snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "lowercase")]
 pub enum Outcome {
-    /// It is a database at the revision that the manifest claims, or later.
+    /// The snapshot is a valid database, at the manifest's revision or later.
     Sound(Found),
-    /// It cannot be restored.
+    /// The snapshot cannot be restored.
     Damaged {
-        /// Why, for people.
         reason: String,
     },
 }
 
-/// What the database holds.
+/// What verification read from a snapshot's database.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Found {
-    /// Its exact revision.
+    /// The exact revision. The manifest's is only a lower bound.
     pub revision: Revision,
-    /// The newest revision that was compacted away; 0 for none.
+    /// 0 if the database was never compacted.
     pub compact_revision: Revision,
-    /// How many keys a client would have found.
+    /// The number of live keys.
     pub keys: u64,
-    /// The raft index of the last entry that changed it.
+    /// The index of the last applied Raft entry.
     pub raft_index: u64,
-    /// Its term; etcd 3.4 does not store it.
+    /// The term of that entry. etcd 3.4 does not store it.
     pub raft_term: Option<u64>,
-    /// The size of the pages that are not free.
+    /// The database size, excluding free pages.
     pub in_use_bytes: u64,
     /// The state of etcd's auth store; `None` if an older e2d verified the snapshot.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub auth: Option<AuthState>,
 }
 
-/// Why an archive could not be checked. There is no new record.
+/// A snapshot could not be verified. No result was stored.
 #[derive(Debug, thiserror::Error)]
 pub enum CheckError {
-    /// It could not be brought back, for a reason that says nothing about it.
+    /// The download failed for a reason that does not indicate corruption.
     #[error("cannot verify the snapshot")]
     Fetch(#[source] FetchError),
-    /// The unnamed file could not be read back. This says nothing about the archive.
+    /// A local I/O error, which does not indicate corruption.
     #[error("cannot read the downloaded snapshot from local disk")]
     Scratch(#[source] DatabaseError),
-    /// It was checked, but that could not be recorded.
     #[error("cannot save the verification result for {archive}")]
     Record {
-        /// Which archive.
         archive: ArchiveName,
-        /// What the store said.
         source: StoreError,
     },
 }
 
 impl CheckError {
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -171,10 +160,10 @@ impl CheckError {
     }
 }
 
-/// Checks an archive and records the outcome.
+/// Verifies a snapshot and stores the result.
 ///
-/// The plain database goes through an unnamed file in `scratch`, which must have room for it; a crash
-/// leaves nothing there. `nonce` is fresh for each check.
+/// The database is extracted to an unlinked file in `scratch`, which needs enough disk space for it. A crash leaves
+/// nothing there. `nonce` must be fresh for each check.
 pub async fn check(
     store: &dyn Store,
     keys: &Keys,
@@ -188,7 +177,7 @@ pub async fn check(
     record(store, archive, outcome, by, nonce, checked_at).await
 }
 
-/// Checks an archive and records nothing: for whoever may only look.
+/// Verifies a snapshot without storing the result, for callers with read-only access.
 pub async fn read_back(
     store: &dyn Store,
     keys: &Keys,
@@ -203,7 +192,7 @@ pub async fn read_back(
     }
 }
 
-/// Records what [`read_back`] has just found.
+/// Stores an outcome that [`read_back`] has just returned. An earlier drill result is preserved.
 pub async fn record(
     store: &dyn Store,
     archive: &Archive,
@@ -233,7 +222,9 @@ pub async fn mark_damaged(
     record(store, archive, outcome, by, nonce, checked_at).await
 }
 
-/// Records what came of a drill with an archive that was verified. Returns whether that is still known: else nothing is recorded.
+/// Adds a restore drill's result to a snapshot's verification result.
+///
+/// Returns `false`, and stores nothing, if the snapshot no longer has a verification result.
 pub async fn record_drill(
     store: &dyn Store,
     archive: &Archive,
@@ -276,8 +267,7 @@ fn damaged(error: &dyn Error) -> Outcome {
 }
 
 impl Check {
-    /// Reads a record; `None` for one that this version does not understand, which then counts for
-    /// nothing.
+    /// Parses a `.check` object. Returns `None` if it is invalid or has an unsupported format, so that it is ignored.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         if bytes.len() > MAX_CHECK_BYTES {
             return None;
@@ -292,8 +282,10 @@ impl Check {
     }
 }
 
-/// Replaces the record by what is to follow the one that is there, if that is of this archive; by nothing, it stays. Of two checks at one moment, the
-/// later write stays. Returns what is there then.
+/// Updates a snapshot's `.check` object by compare-and-swap, and returns the stored value.
+///
+/// `next` receives the current value, unless that belongs to another snapshot, and returns `None` to skip the write. Of
+/// two concurrent checks, the later write wins.
 async fn put(
     store: &dyn Store,
     archive: &Archive,

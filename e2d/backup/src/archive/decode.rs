@@ -13,72 +13,62 @@ use std::io::{self, Read, Write};
 
 const CHUNK_BYTES: usize = 128 * 1024;
 
-/// Why the bytes are not what the manifest says. What was written until then is to be thrown away.
+/// Decoding failed. The caller must discard any output.
 #[derive(Debug, thiserror::Error)]
 pub enum DecodeError {
-    /// The stored bytes cannot be read. This says nothing about the archive.
+    /// Reading the stored data failed. This does not indicate corruption.
     #[error("cannot read snapshot data")]
     Stored(#[source] io::Error),
-    /// The database cannot be written. This says nothing about the archive.
+    /// Writing the output failed. This does not indicate corruption.
     #[error("cannot write the database")]
     Plain(#[source] io::Error),
-    /// This version cannot decrypt, or was given no key. This says nothing about the archive.
+    /// The key is missing or the scheme is unsupported. This does not indicate corruption.
     #[error("cannot decrypt the snapshot (encrypted with {scheme})")]
     Encrypted {
-        /// The manifest's scheme.
         scheme: String,
     },
-    /// Fewer or more bytes are stored than the manifest says.
+    /// The size of the stored data differs from the manifest's.
     #[error("snapshot size mismatch: found {}{found_bytes} bytes, expected {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
     StoredSize {
-        /// The manifest's.
         expected_bytes: u64,
-        /// How many there are.
         found_bytes: u64,
     },
-    /// The stored bytes are not those that were written.
+    /// The checksum of the stored data differs from the manifest's.
     #[error("snapshot checksum mismatch: found {found}, expected {expected}")]
     StoredDigest {
-        /// The manifest's.
         expected: Digest,
-        /// Theirs.
         found: Digest,
     },
-    /// The stored bytes are those that were written, but not one zstd frame, or not sealed with the archive's key.
+    /// The stored data matches its checksum, but is not a zstd frame or was not encrypted with the snapshot's key.
     #[error("cannot decompress snapshot data")]
     Compression(#[source] io::Error),
-    /// There is more behind the frame.
     #[error("unexpected data after the compressed database")]
     Trailing,
-    /// The database is smaller than the manifest says, or goes on where it should end.
+    /// The size of the decompressed database differs from the manifest's.
     #[error("database size mismatch: found {}{found_bytes} bytes, expected {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
     PlainSize {
-        /// The manifest's.
         expected_bytes: u64,
-        /// How many there are.
         found_bytes: u64,
     },
-    /// The database is not the one that was archived.
+    /// The checksum of the decompressed database differs from the manifest's.
     #[error("database checksum mismatch: found {found}, expected {expected}")]
     PlainDigest {
-        /// The manifest's.
         expected: Digest,
-        /// Its own.
         found: Digest,
     },
 }
 
 impl DecodeError {
-    /// Whether this is something about the archive, which trying again will not change.
+    /// Returns whether the error proves that the snapshot is corrupt, so that a retry cannot help.
     #[must_use]
     pub fn is_damage(&self) -> bool {
         !matches!(self, Self::Stored(_) | Self::Plain(_) | Self::Encrypted { .. })
     }
 }
 
-/// Decompresses stored bytes into a database and checks both against the manifest.
+/// Decrypts and decompresses stored data into a database, and checks both against the manifest.
 ///
-/// What is written to `plain` may be used only after this has returned without an error.
+/// The output in `plain` must not be used unless this returns `Ok`.
 pub fn decode(
     stored: impl Read,
     manifest: &Manifest,
@@ -88,17 +78,18 @@ pub fn decode(
     decode_by(stored, manifest, key, Proof::Both, plain)
 }
 
-/// By which digests a database is known.
+/// Which checksums to verify while decoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Proof {
-    /// By that of the stored bytes, and by its own.
+    /// The SHA-256 of the stored data and that of the database.
     Both,
-    /// By that of the stored bytes, which leave nothing open, and zstd's own checksum. A database is many times larger, and whoever restores waits for
-    /// its digest, which was made of the very bytes that were compressed.
+    /// The SHA-256 of the stored data, and zstd's frame checksum. The stored data fully determines the database, whose
+    /// SHA-256 was computed from the compressor's input. Hashing the much larger database again would only delay a
+    /// restore.
     Stored,
 }
 
-/// The same, by fewer digests if there is a reason.
+/// Like [`decode`], with a choice of checksums.
 pub(super) fn decode_by(
     stored: impl Read,
     manifest: &Manifest,
@@ -113,7 +104,7 @@ pub(super) fn decode_by(
             Some(frames.ok_or_else(|| DecodeError::Encrypted { scheme: encryption.scheme.clone() })?)
         }
     };
-    // One byte more than there should be shows that there is more; the rest of it is of no interest.
+    // One extra byte is enough to detect oversized data.
     let limit = manifest.stored.size_bytes.saturating_add(1);
     let mut source = Source { summed: Summed::new(stored.take(limit)), failure: None };
     let decoded = match opens {
@@ -123,7 +114,7 @@ pub(super) fn decode_by(
     if matches!(decoded, Err(DecodeError::Plain(_))) {
         return decoded;
     }
-    // What is wrong with the stored bytes comes first: it explains what is wrong with the database.
+    // Report a problem with the stored data first, since it would explain any error in the database.
     let drained = io::copy(&mut source, &mut io::sink());
     if let Some(failure) = source.failure {
         return Err(DecodeError::Stored(failure));
@@ -167,7 +158,7 @@ fn decompress(
         }
         .map_err(DecodeError::Plain)?;
     }
-    // The reader has read ahead: what it holds now lies behind the frame.
+    // The decoder reads ahead, so anything left in its buffer is trailing data.
     let mut rest = frame.finish();
     if rest.read(&mut chunk[..1]).map_err(DecodeError::Compression)? > 0 {
         return Err(DecodeError::Trailing);
@@ -182,7 +173,7 @@ fn decompress(
     Ok(())
 }
 
-/// The stored bytes; remembers an error of theirs, which the decompressor reports as one of its own.
+/// Hashes the stored data and saves any read error, which the decompressor would report as its own.
 struct Source<R: Read> {
     summed: Summed<io::Take<R>>,
     failure: Option<io::Error>,

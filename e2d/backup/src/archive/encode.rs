@@ -14,67 +14,61 @@ use std::io::{self, Read, Write};
 const DIGEST_BYTES: usize = 32;
 const PAGE_MULTIPLE: u64 = 512;
 const CHUNK_BYTES: usize = 128 * 1024;
-/// Where a bolt file has its magic number, and what that is.
+/// The offset of bbolt's magic number.
 const MAGIC_AT: usize = 16;
 const MAGIC: [u8; 4] = [0xED, 0xDA, 0x0C, 0xED];
 
-/// How the database comes.
+/// Whether a database has etcd's SHA-256 trailer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotForm {
-    /// Followed by its digest, as etcd's snapshot stream and `etcdctl snapshot save`.
+    /// With the trailer, as in etcd's snapshot stream and the output of `etcdctl snapshot save`.
     WithDigest,
-    /// The database alone, as `member/snap/db` and the backups of the program before.
+    /// Without it, as in `member/snap/db` and Go e2d's backups.
     Bare,
 }
 
-/// What was read and what was written.
+/// The sizes and checksums of the encoder's input and output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Encoded {
-    /// The database.
+    /// The uncompressed database.
     pub plain: Extent,
-    /// Its compressed form.
+    /// The compressed, and possibly encrypted, data.
     pub stored: Extent,
 }
 
-/// Why there are no stored bytes. What was written until then is to be thrown away.
+/// Encoding failed. The caller must discard any output.
 #[derive(Debug, thiserror::Error)]
 pub enum EncodeError {
-    /// The snapshot broke off.
     #[error("cannot read the snapshot stream")]
     Source(#[source] io::Error),
-    /// The compressed bytes cannot be written.
     #[error("cannot write the compressed snapshot")]
     Sink(#[source] io::Error),
-    /// The bytes are not a bolt database.
     #[error("the snapshot is not an etcd database")]
     NotADatabase,
-    /// The size does not fit the form.
     #[error("invalid snapshot size of {size_bytes} bytes: expected a multiple of {PAGE_MULTIPLE}{}", match form {
         SnapshotForm::WithDigest => " plus a 32-byte checksum",
         SnapshotForm::Bare => "",
     })]
     Size {
-        /// How many there are.
         size_bytes: u64,
-        /// What was expected.
         form: SnapshotForm,
     },
-    /// The digest at the end is not that of the bytes before it.
+    /// The SHA-256 trailer does not match the preceding bytes.
     #[error("snapshot was corrupted in transit: checksum is {found}, expected {expected}")]
     Digest {
-        /// What the snapshot ends with.
+        /// The trailer.
         expected: Digest,
-        /// What its bytes give.
+        /// The computed checksum.
         found: Digest,
     },
-    /// The settings are outside what readers accept.
+    /// The settings are outside the range that readers accept.
     #[error("invalid compression settings: {0}")]
     Compression(&'static str),
 }
 
-/// Compresses a snapshot, encrypts it if there is a key, and returns its sink with what was read and written.
+/// Compresses a snapshot into `sink`, and encrypts it if there is a key. Returns the sizes, checksums and sink.
 ///
-/// The sink holds nothing that may be used before this has returned.
+/// The output must not be used unless this returns `Ok`.
 pub fn encode<W: Write>(
     source: &mut impl Read,
     form: SnapshotForm,
@@ -88,7 +82,7 @@ pub fn encode<W: Write>(
     let mut chunk = vec![0; CHUNK_BYTES];
     let mut held = 0;
     loop {
-        // The last 32 bytes are held back until it is known whether they are the digest.
+        // Hold back the last 32 bytes, which may be the trailer.
         let read = fill(source, &mut chunk[held..]).map_err(EncodeError::Source)?;
         let first = plain.size_bytes() == 0;
         if first && !is_database(&chunk) {
@@ -124,7 +118,7 @@ pub fn encode<W: Write>(
     Ok((Encoded { plain: extent, stored }, sink))
 }
 
-/// What comes after the compression.
+/// The compressor's output, with optional encryption.
 enum Stored<W> {
     Clear(W),
     Sealed(Sealer<W>),
@@ -174,7 +168,7 @@ fn compressor<W: Write>(compression: Compression, sink: W) -> io::Result<zstd::E
     Ok(encoder)
 }
 
-/// Whether bytes begin as a bolt file does.
+/// Returns whether `head` has bbolt's magic number.
 pub(crate) fn is_database(head: &[u8]) -> bool {
     head.get(MAGIC_AT..MAGIC_AT + MAGIC.len()) == Some(&MAGIC)
 }

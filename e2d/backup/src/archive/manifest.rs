@@ -12,41 +12,36 @@ use serde::{Deserialize, Serialize};
 
 /// The only format that this version writes and reads.
 pub const FORMAT: u32 = 1;
-/// AES-256-GCM in frames: `docs/reference/backup-format.md`.
+/// The STREAM construction over AES-256-GCM. See `docs/reference/archive-format.md`.
 pub const SCHEME: &str = "aes-256-gcm-stream";
-/// The largest manifest that is read, in bytes. One that this version writes has less than 1 KiB.
+/// Maximum size of a manifest. Those that this version writes are under 1 KiB.
 pub const MAX_MANIFEST_BYTES: usize = 64 * 1024;
-/// The largest window that a reader keeps, as a power of two: 32 MiB.
+/// Base-2 logarithm of the largest zstd window that a reader accepts: 32 MiB.
 pub(super) const MAX_WINDOW_LOG: u8 = 25;
 const MIN_WINDOW_LOG: u8 = 20;
 const MAX_LEVEL: i32 = 19;
-/// The smallest and the largest bolt page, which is what a database's size is a multiple of.
+/// Every bbolt page size, and so every database size, is a multiple of this.
 const MIN_PAGE_BYTES: u64 = 512;
 
-/// A number of bytes and their digest.
+/// The size and checksum of some data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Extent {
-    /// How many.
     pub size_bytes: u64,
-    /// Their SHA-256.
     pub sha256: Digest,
 }
 
-/// How the database is compressed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compression {
-    /// By what.
     pub codec: Codec,
-    /// How hard, from 1 to 19. Level 1 is what T5 is measured with.
+    /// The zstd level, from 1 to 19. T5 is measured at level 1.
     pub level: i32,
-    /// Looks for repetitions within so many bytes, as a power of two from 20 to 25 (32 MiB), with as much
-    /// more memory. Worth it where many versions of the same large objects are kept; else it costs twice
-    /// the time for nothing. `None` leaves it to the level.
+    /// Enables zstd's long-distance matching with a window of this base-2 logarithm, from 20 to 25 (32 MiB). The window
+    /// takes that much more memory. It helps if the database holds many versions of the same large objects, and
+    /// otherwise doubles the time for no gain. `None` uses the level's default window.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window_log: Option<u8>,
 }
 
-/// A compression.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Codec {
@@ -60,37 +55,37 @@ impl Default for Compression {
     }
 }
 
-/// How the compressed database is encrypted.
+/// How a snapshot is encrypted after compression.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Encryption {
-    /// Cipher and construction: [`SCHEME`] is the only one that this version writes and reads.
+    /// The cipher and construction. This version supports only [`SCHEME`].
     pub scheme: String,
-    /// The size of one frame's plain bytes.
+    /// The plaintext size of one frame.
     pub frame_bytes: u32,
-    /// Commits to the data key, which lies wrapped in the archive's `.key` object.
+    /// A commitment to the data key, which is stored wrapped in the snapshot's `.key` object.
     pub data_key_id: Digest,
 }
 
-/// The archive's `.key` object: the data key, wrapped by a master key. Re-wrapping replaces it and
-/// leaves the manifest, and so the archive's id, as they are.
+/// A `.key` object: a data key wrapped by a master key.
+///
+/// Key rotation replaces only this object, so the manifest and the snapshot's ID do not change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrappedKey {
     /// [`FORMAT`].
     pub format: u32,
-    /// The epoch of the writer.
+    /// The writer's epoch.
     pub epoch: Epoch,
-    /// Unlike that of any other state of the object.
+    /// Unique to each version of the object, as compare-and-swap requires.
     pub nonce: Nonce,
-    /// Which data key: [`Encryption::data_key_id`].
+    /// Matches [`Encryption::data_key_id`].
     pub data_key_id: Digest,
-    /// Which master key unwraps it.
     pub master_key_id: String,
     /// The key that `master_key_id` pointed to at the time, if that is an alias.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub resolved_key_id: Option<String>,
-    /// How it is wrapped.
+    /// The wrapping algorithm and its parameters.
     pub wrapping: String,
-    /// The wrapped key, in hexadecimal digits.
+    /// The wrapped key, hex-encoded.
     pub wrapped: String,
 }
 
@@ -99,7 +94,7 @@ impl Encryption {
         Self { scheme: SCHEME.to_owned(), frame_bytes: FRAME_BYTES as u32, data_key_id }
     }
 
-    /// Whether this version can undo it, given the key.
+    /// Returns whether this version can decrypt the scheme.
     #[must_use]
     pub fn is_known(&self) -> bool {
         self.scheme == SCHEME && self.frame_bytes == FRAME_BYTES as u32
@@ -119,7 +114,7 @@ impl WrappedKey {
         Self { format: FORMAT, epoch, nonce, data_key_id, master_key_id, resolved_key_id, wrapping, wrapped: hex }
     }
 
-    /// The most exact name of the master key.
+    /// Returns the master key's ID, preferring the resolved ID to an alias.
     pub(crate) fn master(&self) -> &str {
         self.resolved_key_id.as_deref().unwrap_or(&self.master_key_id)
     }
@@ -130,7 +125,7 @@ impl WrappedKey {
         bytes
     }
 
-    /// Reads one; `None` if this version cannot.
+    /// Parses a `.key` object. Returns `None` if it is invalid or has an unsupported format.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         serde_json::from_slice(bytes).ok().filter(|key: &Self| key.format == FORMAT)
     }
@@ -141,75 +136,70 @@ impl WrappedKey {
     }
 }
 
-/// What is known of an archive when it is written.
+/// A snapshot's immutable metadata.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
     /// [`FORMAT`].
     pub format: u32,
-    /// The logical cluster.
     pub lineage: LineageId,
-    /// The epoch in which it was taken, from 1; 0 for a backup of another program ([`crate::old`]).
+    /// The epoch in which the snapshot was taken, from 1. An imported backup has epoch 0 ([`crate::old`]).
     pub epoch: Epoch,
-    /// Tells it from other archives of the same revision.
+    /// Distinguishes snapshots of the same revision.
     pub nonce: Nonce,
-    /// etcd's cluster.
     pub cluster_id: ClusterId,
-    /// The member whose database it is.
+    /// The member whose database this is.
     pub member_id: MemberId,
-    /// The disk of that member.
+    /// That member's node ID.
     pub node_id: NodeId,
-    /// The version of the etcd that it was taken from, such as `3.5.35`.
+    /// That member's etcd version, such as `3.5.35`.
     pub etcd_version: String,
-    /// The member's revision just before the snapshot, from 1: the database holds at least this.
+    /// The member's revision just before the snapshot, from 1. It is a lower bound for the database's revision.
     pub revision: Revision,
-    /// The member's raft term at that moment.
+    /// The member's Raft term just before the snapshot.
     pub raft_term: u64,
-    /// The raft index that the member had applied at that moment.
+    /// The member's applied Raft index just before the snapshot.
     pub raft_index: u64,
-    /// Whether it was made of the disk of a member that had stopped for good, and may end with entries that no majority had agreed to. Such an archive counts
-    /// where the lineage object names it.
+    /// Whether the snapshot was made from a sealed disk, that of a permanently stopped member. It may then end with
+    /// uncommitted Raft entries, so it is valid only if the lineage object references it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sealed: bool,
-    /// When it was taken, by the writer's clock. For people and for retention; never for choosing.
+    /// The time on the writer's clock. Used for display and retention, never to select a snapshot to restore.
     pub created_at: Timestamp,
-    /// The database, without the digest that ends etcd's snapshot.
+    /// The uncompressed database, without etcd's SHA-256 trailer.
     pub plain: Extent,
-    /// What lies in the store.
+    /// The data object in the backup store.
     pub stored: Extent,
-    /// How the one became the other.
     pub compression: Compression,
-    /// How it was encrypted after that; `null` if it was not.
+    /// `null` if the snapshot is not encrypted.
     pub encryption: Option<Encryption>,
-    /// The archive that this one continues; `null` for a full one. This version writes only those.
+    /// The snapshot that this one extends. This version writes only full snapshots, which have `null`.
     pub parent: Option<ArchiveId>,
 }
 
-/// Why bytes are not a manifest that this version can act on. Nothing was changed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ManifestError {
-    /// Larger than [`MAX_MANIFEST_BYTES`].
     #[error("manifest is too large: {0} bytes, limit is {MAX_MANIFEST_BYTES}")]
     TooLarge(usize),
-    /// Not JSON, or not this JSON.
+    /// Invalid JSON, or JSON that does not match the schema.
     #[error("cannot parse manifest: {0}")]
     Malformed(String),
-    /// Written by a newer e2d. It may be a good archive.
+    /// Written by a newer e2d. The snapshot may be intact.
     #[error("unsupported manifest format {0} (this version reads format {FORMAT}); upgrade e2d")]
     UnknownFormat(u32),
-    /// Its parts contradict one another, or a rule of the format.
+    /// A field violates a rule of the format, or contradicts another field.
     #[error("invalid manifest: {0}")]
     Inconsistent(&'static str),
 }
 
 impl Manifest {
-    /// Where the archive lies.
+    /// Returns the name that the snapshot's object keys derive from.
     #[must_use]
     pub fn name(&self) -> ArchiveName {
         ArchiveName { epoch: self.epoch, revision: self.revision, nonce: self.nonce }
     }
 
-    /// All that was said of the archive before it was written, which its encryption rests on: whoever changes it in the store, or puts another archive
-    /// behind it, makes data that nobody opens.
+    /// Returns the fields that are known before the upload, as input for deriving the frame key. If they are modified
+    /// in the store, or another snapshot's data is substituted, decryption fails.
     pub(crate) fn statement(&self) -> String {
         let Self { lineage, epoch, nonce, cluster_id, member_id, node_id, etcd_version, .. } = self;
         let Self { revision, raft_term, raft_index, sealed, created_at, .. } = self;
@@ -218,16 +208,16 @@ impl Manifest {
         )
     }
 
-    /// Writes the manifest; the bytes are what the archive's id is the digest of.
+    /// Serializes the manifest. The snapshot's ID is the SHA-256 of these bytes.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        // Nothing in it can fail to be written: there are no maps and no floating numbers.
+        // Serialization cannot fail: there are no maps or floats.
         let mut bytes = serde_json::to_vec_pretty(self).unwrap_or_default();
         bytes.push(b'\n');
         bytes
     }
 
-    /// Reads a manifest and names its archive.
+    /// Parses and validates a manifest, and computes the snapshot's ID.
     pub fn decode(bytes: &[u8]) -> Result<Archive, ManifestError> {
         #[derive(Deserialize)]
         struct Format {
@@ -246,7 +236,7 @@ impl Manifest {
         Ok(Archive { id: ArchiveId(Digest::of(bytes)), manifest })
     }
 
-    /// Whether it keeps the rules of the format, and if not, which one it breaks.
+    /// Checks the rules of the format, and returns the first violation.
     pub(super) fn validate(&self) -> Result<(), &'static str> {
         let ensure = |holds: bool, rule| if holds { Ok(()) } else { Err(rule) };
         ensure(self.revision.0 >= 1, "revision must be at least 1")?;
@@ -267,7 +257,7 @@ impl Manifest {
 }
 
 impl Compression {
-    /// Whether it is one that readers accept, and if not, why.
+    /// Checks that readers accept these settings.
     pub(super) fn validate(self) -> Result<(), &'static str> {
         if !(1..=MAX_LEVEL).contains(&self.level) {
             return Err("compression level must be between 1 and 19");

@@ -8,33 +8,32 @@ use crate::store::Key;
 use e2d_core::id::{Epoch, Nonce, Revision};
 use std::fmt;
 
-/// The folder of all archives, with its slash.
+/// The key prefix of all snapshots.
 pub const FOLDER: &str = "archives/";
 const DIGITS: usize = 20;
 
-/// What an archive is called, and what it is ordered by.
+/// A snapshot's name, which determines its object keys and its sort order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ArchiveName {
-    /// The epoch it was written in.
     pub epoch: Epoch,
-    /// The revision that its manifest claims; never negative.
+    /// The revision in the manifest. Never negative.
     pub revision: Revision,
-    /// Tells attempts at one revision apart.
+    /// Distinguishes attempts at the same revision.
     pub nonce: Nonce,
 }
 
-/// One object of an archive.
+/// One of the objects that make up a snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Part {
     /// The compressed database.
     Data,
-    /// The same, encrypted.
+    /// The compressed and encrypted database.
     EncryptedData,
-    /// What makes it an archive.
+    /// The metadata. Without it, the snapshot does not exist.
     Manifest,
-    /// The record of the last read-back.
+    /// The latest verification result.
     Check,
-    /// The wrapped data key of an encrypted archive.
+    /// The wrapped data key of an encrypted snapshot.
     Key,
 }
 
@@ -47,20 +46,20 @@ const ENDINGS: [(Part, &str); 5] = [
 ];
 
 impl ArchiveName {
-    /// The key of one of its objects.
+    /// Returns the object key of one part.
     #[must_use]
     pub fn key(&self, part: Part) -> Key {
         let ending = ENDINGS.iter().find(|(other, _)| *other == part).map_or("", |(_, ending)| ending);
         Key::known(format!("{self}{ending}"))
     }
 
-    /// The folder of an epoch's archives, with its slash.
+    /// Returns the key prefix of an epoch's snapshots, with a trailing slash.
     #[must_use]
     pub fn folder(epoch: Epoch) -> String {
         format!("{FOLDER}{:0DIGITS$}/", epoch.0)
     }
 
-    /// Reads a key back; `None` if it is not one that [`Self::key`] makes.
+    /// Parses an object key. Returns `None` unless [`Self::key`] could have produced it.
     #[must_use]
     pub fn parse(key: &Key) -> Option<(Self, Part)> {
         let text = key.as_str().strip_prefix(FOLDER)?;
@@ -76,7 +75,7 @@ impl ArchiveName {
             revision: Revision(revision.parse().ok()?),
             nonce: nonce.parse().ok()?,
         };
-        // An upper-case nonce is another key.
+        // Reject non-canonical keys, such as one with an upper-case nonce.
         (name.key(part) == *key).then_some((name, part))
     }
 }
@@ -124,7 +123,7 @@ mod tests {
     }
 
     proptest! {
-        /// A plain list of a store is in the order of epochs and revisions.
+        /// A store listing is therefore sorted by epoch and revision.
         #[test]
         fn the_order_of_keys_is_the_order_of_names(
             a in (any::<u64>(), 0..i64::MAX, any::<u128>()),

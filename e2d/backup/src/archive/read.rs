@@ -23,73 +23,62 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::io::AsyncReadExt as _;
 
-/// How often in a row a download may break without a single byte of progress. Each time it rests for a second more before it goes on.
+/// A download fails after this many consecutive attempts without progress. The backoff grows by a second each time.
 const BREAKS: u32 = 5;
-/// What a file system needs besides the bytes of a file.
+/// Allowance for file system overhead.
 const SPARE_BYTES: u64 = 1024 * 1024;
 /// How much is written between requests for writeback.
 const WRITEBACK_BYTES: u64 = 4 * 1024 * 1024;
 
-/// Why an archive was not brought back. No file was left.
+/// A snapshot could not be downloaded. No file is left behind.
 #[derive(Debug, thiserror::Error)]
 pub enum FetchError {
-    /// The store could not be asked. This says nothing about the archive.
+    /// A store request failed. This does not indicate corruption.
     #[error("cannot download snapshot {archive}")]
     Store {
-        /// Which archive.
         archive: super::ArchiveName,
-        /// What the store said.
         source: StoreError,
     },
-    /// The download broke again and again. This says nothing about the archive.
+    /// The download was repeatedly interrupted. This does not indicate corruption.
     #[error("download of snapshot {archive} was interrupted {BREAKS} times in a row after {read_bytes} bytes")]
     Broken {
-        /// Which archive.
         archive: super::ArchiveName,
-        /// How much had come.
         read_bytes: u64,
-        /// How it broke.
         source: io::Error,
     },
-    /// Its key cannot be had. This says nothing about the data.
+    /// The data key is unavailable. This does not indicate corruption.
     #[error(transparent)]
     Key(KeyError),
-    /// There is a manifest, but no data.
     #[error("snapshot {archive} has a manifest but no data object")]
     NoData {
-        /// Which archive.
         archive: super::ArchiveName,
     },
-    /// The data is not what the manifest says, or cannot be decoded here: see [`DecodeError::is_damage`].
+    /// See [`DecodeError::is_damage`] for whether this indicates corruption.
     #[error("cannot decode snapshot {archive}")]
     Decode {
-        /// Which archive.
         archive: super::ArchiveName,
-        /// What is wrong.
         source: DecodeError,
     },
-    /// The disk has no room for the database. This says nothing about the archive.
+    /// The local disk has no space for the database. This does not indicate corruption.
     #[error("not enough disk space for {path}: need {needed_bytes} bytes, {available_bytes} available")]
     NoSpace {
-        /// The file, or the folder for an unnamed one.
+        /// The file, or the directory of a temporary file.
         path: Utf8PathBuf,
-        /// The database's size, and a little.
+        /// The database size plus a margin.
         needed_bytes: u64,
-        /// What is free.
         available_bytes: u64,
     },
-    /// The file cannot be made. This says nothing about the archive.
+    /// A local I/O error, which does not indicate corruption.
     #[error("cannot write {path}")]
     File {
-        /// The file, or the folder for an unnamed one.
+        /// The file, or the directory of a temporary file.
         path: Utf8PathBuf,
-        /// The system's error.
         source: io::Error,
     },
 }
 
 impl FetchError {
-    /// Whether the archive itself is damaged, which trying again will not change.
+    /// Returns whether the error proves that the snapshot is corrupt, so that a retry cannot help.
     #[must_use]
     pub fn is_damage(&self) -> bool {
         match self {
@@ -99,7 +88,6 @@ impl FetchError {
         }
     }
 
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -112,10 +100,10 @@ impl FetchError {
     }
 }
 
-/// Writes an archive's database to a new file, mode 0600.
+/// Writes a snapshot's database to a new file, mode 0600.
 ///
-/// [`SnapshotForm::WithDigest`] makes it a snapshot as etcd itself writes them, which `etcdutl` checks;
-/// [`SnapshotForm::Bare`] is the database alone. The file must not exist, its folder must.
+/// [`SnapshotForm::WithDigest`] appends etcd's SHA-256 trailer, which `etcdutl` checks, and [`SnapshotForm::Bare`]
+/// omits it. The file must not exist, and its directory must.
 pub async fn fetch(
     store: &dyn Store,
     keys: &Keys,
@@ -161,8 +149,8 @@ async fn fetch_as(
     .map_err(failed)
 }
 
-/// Brings an archive's database into a file without a name, positioned at its end, and hands it on in
-/// the same blocking thread. Where an etcd may run, it is left some room.
+/// Downloads a snapshot's database into a temporary file, and calls `then` with it on the same blocking thread. The
+/// file is positioned at its end. Leaves the disk reserve free, because etcd may be running on the same disk.
 pub(crate) async fn bring<T: Send + 'static>(
     store: &dyn Store,
     keys: &Keys,
@@ -189,13 +177,13 @@ async fn bring_by<T: Send + 'static>(
     let unpack = move || unpack(stored, &manifest, key.as_ref(), (proof, leaves_room), &folder).map(then);
     let mut thread = tokio::task::spawn_blocking(move || if leaves_room { politely(unpack) } else { unpack() });
     let downloaded = tokio::select! {
-        // A disk that is full does not wait for the rest of the archive.
+        // If the disk is full, fail without waiting for the rest of the download.
         unpacked = &mut thread => return joined(archive, unpacked),
         downloaded = download(store, archive, feed, read_bytes) => downloaded,
     };
     let unpacked = joined(archive, thread.await);
-    // A download that fails makes the thread fail, and is the reason; a thread that fails by itself ends
-    // the download without an error.
+    // A failed download also fails the thread, so its error is the cause and takes precedence. If the thread fails
+    // first, the download returns `Ok`.
     downloaded.and(unpacked)
 }
 
@@ -234,7 +222,7 @@ fn unpack(
         decode_by(stored, manifest, key, proof, &mut file).and_then(|()| file.flush().map_err(DecodeError::Plain));
     drop(file);
     if let Err(source) = decoded {
-        // What is free now: others write there too.
+        // Measure again, because other processes also write to this disk.
         let available_bytes = unnamed.space().map_or(0, |space| space.left_bytes);
         return Err(undecoded(manifest, folder, available_bytes, source));
     }
@@ -242,7 +230,7 @@ fn unpack(
     Ok(unnamed)
 }
 
-/// A file that takes no more when its file system has no more left than is kept for others.
+/// A file writer that fails once the free disk space drops below the reserve.
 struct Considerate<'a> {
     file: &'a mut File,
     kept_bytes: u64,
@@ -272,7 +260,7 @@ impl io::Write for Considerate<'_> {
     }
 }
 
-/// A disk that takes no more is not the archive's fault, and is named.
+/// Converts a decode error. A local write failure is reported with its path, and not as a corrupt snapshot.
 fn undecoded(manifest: &Manifest, folder: &Utf8Path, available_bytes: u64, source: DecodeError) -> FetchError {
     let path = folder.to_owned();
     match source {
@@ -287,8 +275,8 @@ fn undecoded(manifest: &Manifest, folder: &Utf8Path, available_bytes: u64, sourc
     }
 }
 
-/// Hands over the data object, going on after breaks. Ends without an error when the thread that reads
-/// has stopped, for that one knows why.
+/// Streams the data object into `feed`, resuming after interruptions. Returns `Ok` if the reading thread has stopped,
+/// because that thread reports its own error.
 async fn download(
     store: &dyn Store,
     archive: &Archive,
@@ -364,7 +352,7 @@ mod tests {
     use super::*;
     use rustix::io::Errno;
 
-    /// S15 S21: a disk that fills up while the database is written is named, with what is needed.
+    /// S15 S21: the error for a disk that fills up during extraction gives the path and the space needed.
     #[test]
     fn a_disk_that_takes_no_more_is_named() {
         let manifest = include_bytes!("../../tests/data/golden/manifest-v1.json");

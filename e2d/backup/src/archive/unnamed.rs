@@ -15,10 +15,10 @@ use std::os::fd::{AsRawFd as _, OwnedFd};
 
 const FILE: OFlags = OFlags::RDWR.union(OFlags::CLOEXEC);
 const FILE_MODE: Mode = Mode::RUSR.union(Mode::WUSR);
-/// How hidden names begin.
+/// The file name prefix used where `O_TMPFILE` is unsupported.
 const HIDDEN: &str = ".e2d-unnamed-";
 
-/// Removes what processes that died have left in a folder that nobody else uses now (S19).
+/// Removes temporary files left by crashed processes (S19). No other process may be using the directory.
 pub fn clear_hidden(folder: &Utf8Path) -> io::Result<()> {
     for entry in folder.read_dir_utf8()? {
         let entry = entry?;
@@ -29,16 +29,16 @@ pub fn clear_hidden(folder: &Utf8Path) -> io::Result<()> {
     Ok(())
 }
 
-/// Whether a file with a name outlives the machine's power.
+/// Whether a published file must survive a power failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lasts {
-    /// It is on the disk before it has its name.
+    /// The file is fsynced before it gets its name.
     Yes,
-    /// It may be torn after a power failure.
+    /// The file may be torn after a power failure.
     No,
 }
 
-/// A file, mode 0600, that is gone when this value is dropped.
+/// A temporary file, mode 0600, that is deleted on drop.
 #[derive(Debug)]
 pub(crate) struct Unnamed {
     folder: OwnedFd,
@@ -47,7 +47,7 @@ pub(crate) struct Unnamed {
 }
 
 impl Unnamed {
-    /// Makes one in a folder, whose file system will hold its bytes.
+    /// Creates a temporary file on the directory's file system.
     pub(crate) fn new(folder: &Utf8Path) -> io::Result<Self> {
         let flags = OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC;
         let folder = rustix::fs::openat(CWD, folder.as_str(), flags, Mode::empty())?;
@@ -67,17 +67,16 @@ impl Unnamed {
         Ok(Self { folder, file: file.into(), hidden: Some(name) })
     }
 
-    /// The file itself.
     pub(crate) fn file(&mut self) -> &mut File {
         &mut self.file
     }
 
-    /// What is left of its file system.
+    /// Returns the size and free space of the file's file system.
     pub(super) fn space(&self) -> io::Result<Space> {
         Ok(Space::of(&self.file)?)
     }
 
-    /// Gives it a name in its folder, which nothing may have.
+    /// Gives the file a name in its directory. Fails if the name exists.
     pub(super) fn publish(mut self, name: &str, lasts: Lasts) -> io::Result<()> {
         if lasts == Lasts::Yes {
             rustix::fs::fsync(&self.file)?;
@@ -117,8 +116,8 @@ mod tests {
         File::open(folder).unwrap().into()
     }
 
-    /// S19: until it is published, there is nothing to find; then it is whole, and nobody else's. Where
-    /// it must have a hidden name until then, that goes with it.
+    /// S19: the file is invisible until it is published, and then complete and private. The hidden fallback file is
+    /// removed on drop.
     #[test]
     fn it_appears_whole_or_not_at_all() {
         type Maker = fn(&Utf8Path) -> Unnamed;
@@ -133,7 +132,7 @@ mod tests {
             assert_eq!(names(), before);
             drop(unnamed);
             assert_eq!(names(), 0);
-            // Whoever dies drops nothing.
+            // Simulate a crash, which runs no destructors.
             std::mem::forget(make(folder));
             clear_hidden(folder).unwrap();
             assert_eq!(names(), 0);

@@ -14,58 +14,52 @@ use jiff::Timestamp;
 use std::io;
 use tokio::io::AsyncRead;
 
-/// What the writer knows before the snapshot begins. Each field is one of [`Manifest`]'s.
+/// The [`Manifest`] fields that are known before the snapshot starts.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Statement {
-    /// The logical cluster.
     pub lineage: LineageId,
-    /// The writer's epoch: it decides where the archive lies (S16).
+    /// The writer's epoch, which determines the snapshot's key prefix (S16).
     pub epoch: Epoch,
-    /// Fresh for each attempt.
+    /// Must be fresh for each attempt.
     pub nonce: Nonce,
-    /// etcd's cluster.
     pub cluster_id: ClusterId,
-    /// The member that gives the snapshot.
+    /// The member that provides the snapshot.
     pub member_id: MemberId,
-    /// Its disk.
     pub node_id: NodeId,
-    /// Its version.
     pub etcd_version: String,
-    /// Its revision before the snapshot.
+    /// The member's revision before the snapshot.
     pub revision: Revision,
-    /// Its raft term before the snapshot.
+    /// The member's Raft term before the snapshot.
     pub raft_term: u64,
-    /// The raft index it had applied before the snapshot.
+    /// The member's applied Raft index before the snapshot.
     pub raft_index: u64,
-    /// Whether the disk was sealed, and this is all that it holds.
+    /// Whether the snapshot is the complete content of a sealed disk.
     pub sealed: bool,
-    /// Now, by the writer's clock.
+    /// The current time on the writer's clock.
     pub created_at: Timestamp,
 }
 
-/// Why there is no archive. At worst a data object without a manifest is left, which is none.
+/// A snapshot could not be written. A data object without a manifest may remain, but is not a snapshot.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// The statement cannot be a manifest. Nothing was written.
+    /// The metadata would make an invalid manifest. Nothing was written.
     #[error("invalid snapshot metadata: {0}")]
     Statement(&'static str),
-    /// The snapshot is not what it should be, or broke off. Nothing was written.
+    /// The snapshot stream was invalid or interrupted. Nothing was written.
     #[error("cannot encode the snapshot")]
     Snapshot(#[from] EncodeError),
-    /// There is no key to encrypt it with.
+    /// The data key could not be created.
     #[error("cannot encrypt the snapshot")]
     Key(#[source] KeyError),
-    /// The store did not take the data.
     #[error("cannot upload snapshot data")]
     Data(#[source] StoreError),
-    /// The store took the data, but not the manifest.
+    /// The data was uploaded, but the manifest was not.
     #[error("cannot upload the snapshot manifest")]
     Manifest(#[source] StoreError),
 }
 
 impl WriteError {
-    /// What the caller should do next. After anything but [`Disposition::Fatal`], a new attempt needs a
-    /// new nonce.
+    /// Returns how to handle the error. After anything but [`Disposition::Fatal`], a new attempt needs a new nonce.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -77,10 +71,10 @@ impl WriteError {
     }
 }
 
-/// Streams a snapshot to the store and makes it an archive.
+/// Uploads etcd's snapshot stream, and then its manifest.
 ///
-/// Takes memory for a few chunks and the compression's window, whatever the size: see
-/// [`Compression::window_log`]. If the returned future is dropped, there is no archive, or a whole one.
+/// Memory use is a few chunks plus the compression window ([`Compression::window_log`]), regardless of the database
+/// size. If the future is dropped, the snapshot is either complete or absent.
 pub async fn write(
     store: &dyn Store,
     keys: &Keys,
@@ -89,7 +83,7 @@ pub async fn write(
     compression: Compression,
     snapshot: &mut (dyn AsyncRead + Send + Unpin),
 ) -> Result<Archive, WriteError> {
-    // What cannot be a manifest should not cost an upload.
+    // Validate the metadata first, to avoid a wasted upload.
     let page = super::Extent { size_bytes: 4096, sha256: Digest([0; 32]) };
     let mut manifest = statement.manifest(Encoded { plain: page, stored: page }, compression);
     manifest.validate().map_err(WriteError::Statement)?;
@@ -99,7 +93,7 @@ pub async fn write(
     let part = if key.is_some() { Part::EncryptedData } else { Part::Data };
     let uploaded = upload(store, &manifest.name().key(part), form, compression, key, snapshot).await;
     if uploaded.is_err() && manifest.encryption.is_some() {
-        // If the store does not answer, retention finds it later.
+        // Best effort: pruning removes an orphaned key later.
         let _ = store.delete(&manifest.name().key(Part::Key)).await;
     }
     let encoded = uploaded?;
@@ -134,7 +128,7 @@ impl Statement {
     }
 }
 
-/// snapshot → pipe → thread that compresses → pipe → store.
+/// Uploads the data object: snapshot stream → pipe → compression thread → pipe → store.
 async fn upload(
     store: &dyn Store,
     key: &Key,
@@ -147,14 +141,14 @@ async fn upload(
     let (packed, mut stream) = pipe::out_of_thread();
     let encode = move || {
         let (encoded, packed) = encode(&mut plain, form, compression, encryption.as_ref(), packed)?;
-        // Only now does the store learn that this was all.
+        // Signal EOF to the store only after encoding has succeeded.
         packed.finish().map_err(EncodeError::Sink)?;
         Ok(encoded)
     };
     let mut thread = tokio::task::spawn_blocking(|| politely(encode));
     let mut encoding = Box::pin(async {
         let pumped = tokio::select! {
-            // A thread that fails does not wait for a snapshot that stalls.
+            // If the thread fails, return without waiting for a stalled snapshot stream.
             encoded = &mut thread => return joined(encoded),
             pumped = feed.pump(snapshot) => pumped,
         };
@@ -167,9 +161,9 @@ async fn upload(
     let mut storing = store.put_stream(key, &mut stream);
     let (encoded, stored) = tokio::select! {
         stored = &mut storing => match stored {
-            // The store saw the end, or the lack of one: either way the thread is done.
+            // The store saw EOF or a broken pipe. Either way, the thread has finished.
             Ok(_) | Err(StoreError::Source { .. }) => (encoding.await, stored),
-            // A store that fails does not wait for a snapshot either.
+            // If the store fails, return without waiting for the snapshot stream.
             Err(error) => return Err(WriteError::Data(error)),
         },
         encoded = &mut encoding => (encoded, storing.await),
@@ -177,7 +171,7 @@ async fn upload(
     match (encoded, stored) {
         (Ok(encoded), Ok(_)) => Ok(encoded),
         (Ok(_), Err(error)) => Err(WriteError::Data(error)),
-        // That the store then lacked the end says nothing new.
+        // Any store error here is only a consequence of the missing EOF.
         (Err(error), _) => Err(error.into()),
     }
 }

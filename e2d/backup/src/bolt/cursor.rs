@@ -4,10 +4,10 @@ use super::page::{Kind, Leaf, Page};
 use super::{Bolt, BoltError, Bucket, MAX_DEPTH, Reached, Root};
 use std::io::{Read, Seek};
 
-/// A position in a bucket. It does not hold the file, which is given to each step.
+/// A position in a bucket. It does not borrow the file, which is passed to each call.
 ///
-/// The order of keys is checked on the way: a leaf's key must be above the one before it, and not below
-/// the separator in the branch that led to it; a separator must be above every key before it.
+/// Iteration validates the key order. A leaf key must be greater than the previous key, and not less than its branch's
+/// separator. A separator must be greater than every earlier key.
 #[derive(Debug)]
 pub struct Cursor {
     root: Option<Bucket>,
@@ -31,13 +31,13 @@ enum Bound {
 }
 
 impl Cursor {
-    /// Before the first key of a bucket.
+    /// Creates a cursor positioned before a bucket's first key.
     #[must_use]
     pub fn new(bucket: Bucket) -> Self {
         Self { root: Some(bucket), stack: Vec::new(), key: Vec::new(), leaf: None, bound: Bound::None }
     }
 
-    /// The last key of a bucket, without a walk through it; `None` when it is empty.
+    /// Returns a bucket's last key without scanning the bucket, or `None` if it is empty.
     pub fn last<R: Read + Seek>(
         bolt: &mut Bolt<R>,
         bucket: Bucket,
@@ -62,7 +62,7 @@ impl Cursor {
         Ok(None)
     }
 
-    /// Before the first key that is not below `from`, without a walk to it.
+    /// Creates a cursor positioned before the first key at or after `from`, by binary search.
     pub fn seek<R: Read + Seek>(
         bolt: &mut Bolt<R>,
         bucket: Bucket,
@@ -93,10 +93,10 @@ impl Cursor {
         Ok(())
     }
 
-    /// Goes to the next key; `false` when there is none.
+    /// Moves to the next key. Returns `false` at the end of the bucket.
     ///
-    /// `reached` marks each page that is read. Over one bucket it makes sure that the walk ends; over all
-    /// buckets of a file, that no page belongs to two of them.
+    /// Marks each page that it reads in `reached`. That guarantees termination and, if all buckets use the same bitmap,
+    /// that no page belongs to two of them.
     pub fn advance<R: Read + Seek>(&mut self, bolt: &mut Bolt<R>, reached: &mut Reached) -> Result<bool, BoltError> {
         self.leaf = None;
         self.start(bolt, reached)?;
@@ -137,20 +137,20 @@ impl Cursor {
         Ok(())
     }
 
-    /// The key at this position; empty before the first step.
+    /// Returns the current key, which is empty before the first advance.
     #[must_use]
     pub fn key(&self) -> &[u8] {
         &self.key
     }
 
-    /// Whether the value is a bucket.
+    /// Returns whether the current value is a nested bucket.
     #[must_use]
     pub fn is_bucket(&self) -> bool {
         self.leaf.as_ref().is_some_and(|leaf| leaf.is_bucket)
     }
 
-    /// Reads the value at this position, if it has at most so many bytes; nothing before the first step
-    /// and after the last.
+    /// Reads the current value into `out`, or fails if it exceeds `limit_bytes`. Leaves `out` empty if the cursor is
+    /// before the first key or after the last.
     pub fn value<R: Read + Seek>(
         &self,
         bolt: &mut Bolt<R>,
@@ -176,14 +176,14 @@ impl Bound {
         }
     }
 
-    /// A leaf's key: what follows is above it.
+    /// Checks a leaf key, and requires later keys to be greater.
     fn keep_above(&mut self, page: u64, key: &[u8]) -> Result<(), BoltError> {
         self.check(page, key)?;
         *self = Self::Above(self.take_with(key));
         Ok(())
     }
 
-    /// A separator: what follows is not below it.
+    /// Checks a branch separator, and requires later keys to be equal or greater.
     fn keep_from(&mut self, page: u64, key: &[u8]) -> Result<(), BoltError> {
         self.check(page, key)?;
         *self = Self::From(self.take_with(key));
@@ -194,7 +194,7 @@ impl Bound {
         if self.allows(key) { Ok(()) } else { Err(BoltError::Page { page, what: "keys out of order" }) }
     }
 
-    /// The bound's own memory with another key in it: there is one allocation for a whole walk.
+    /// Copies `key` into the bound's existing buffer, so that a whole scan needs only one allocation.
     fn take_with(&mut self, key: &[u8]) -> Vec<u8> {
         let mut bytes = match std::mem::replace(self, Self::None) {
             Self::None => Vec::new(),

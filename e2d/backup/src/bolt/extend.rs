@@ -17,29 +17,29 @@ use std::ops::Range;
 
 const HEADER_BYTES: usize = 16;
 const ELEMENT_BYTES: usize = 16;
-/// How much is written at once.
+/// Buffered pages are flushed when they reach this size.
 const CHUNK_BYTES: usize = 1024 * 1024;
-/// What marks an element of a leaf as a bucket.
+/// The flag that marks a leaf element as a bucket.
 const IS_BUCKET: u32 = 1;
 
-/// A page, with its first key.
+/// A page's first key and its ID.
 type Child = (Vec<u8>, u64);
 
-/// A bolt file that is being extended. Until [`Self::finish`] it is as it was.
+/// A write transaction that appends to a bbolt file. Nothing is visible until [`Self::finish`].
 #[derive(Debug)]
 pub struct Extension<F> {
     bolt: Bolt<F>,
     /// The values of the top-level buckets.
     buckets: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// The pages that are not written yet, and the number of the first of them.
+    /// Buffered pages. The next field is the ID of the first of them.
     waiting: Vec<u8>,
     first_waiting: u64,
 }
 
-/// Records on their way to the end of a bucket.
+/// Records that are being appended to a bucket.
 #[derive(Debug, Default)]
 pub struct Tail {
-    /// The branches on the way to the bucket's last leaf, the root first, each with its children.
+    /// The children of each branch on the path from the root to the bucket's last leaf.
     spine: Vec<Vec<Child>>,
     leaves: Vec<Child>,
     draft: Draft,
@@ -47,7 +47,6 @@ pub struct Tail {
 }
 
 impl<F: Read + Write + Seek> Extension<F> {
-    /// Begins to extend a file.
     pub fn new(mut bolt: Bolt<F>) -> Result<Self, BoltError> {
         let mut reached = Reached::none(bolt.meta());
         let buckets = bolt.bucket_values(&mut reached)?;
@@ -55,7 +54,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(Self { bolt, buckets, waiting: Vec::new(), first_waiting })
     }
 
-    /// Begins to add behind the last record of a bucket, which is made if there is none.
+    /// Starts appending after a bucket's last record. A missing bucket is created.
     pub fn behind(&mut self, bucket: &[u8]) -> Result<Tail, BoltError> {
         let mut tail = Tail::default();
         let mut next = match self.root(bucket)? {
@@ -81,7 +80,7 @@ impl<F: Read + Write + Seek> Extension<F> {
                 Kind::Leaf => {
                     if let Some(last) = page.count.checked_sub(1) {
                         page.copy(&mut self.bolt.file, page.leaf(last)?.key, &mut tail.last)?;
-                        // The bucket's only page gets sisters.
+                        // The root is the only leaf, and will get siblings.
                         if tail.spine.is_empty() {
                             let mut first = Vec::new();
                             page.copy(&mut self.bolt.file, page.leaf(0)?.key, &mut first)?;
@@ -94,12 +93,12 @@ impl<F: Read + Write + Seek> Extension<F> {
         }
     }
 
-    /// Adds a record, which must come behind all others.
+    /// Appends a record. Its key must be greater than all existing keys.
     pub fn push(&mut self, tail: &mut Tail, key: &[u8], value: &[u8]) -> Result<(), BoltError> {
         self.push_marked(tail, 0, key, value)
     }
 
-    /// Makes what was added part of the bucket.
+    /// Links the appended records into the bucket.
     pub fn attach(&mut self, bucket: &[u8], mut tail: Tail) -> Result<(), BoltError> {
         if tail.draft.is_empty() && tail.leaves.len() < 2 {
             return Ok(());
@@ -111,7 +110,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(())
     }
 
-    /// Adds records anywhere in a bucket, which is written anew for that. They replace those with the same keys.
+    /// Inserts or replaces records at any position, by rewriting the whole bucket.
     pub fn merge(&mut self, bucket: &[u8], records: &BTreeMap<Vec<u8>, Vec<u8>>) -> Result<(), BoltError> {
         if records.is_empty() {
             return Ok(());
@@ -121,7 +120,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         self.attach(bucket, tail)
     }
 
-    /// Makes all that was attached count, and gives the file back. It is not synced to the disk.
+    /// Commits the changes by writing a new meta page, and returns the file. Does not fsync it.
     pub fn finish(mut self) -> Result<F, BoltError> {
         let mut tail = Tail::default();
         for (name, value) in std::mem::take(&mut self.buckets) {
@@ -152,7 +151,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         (0..page.count).map(child).collect()
     }
 
-    /// Copies a whole bucket, with further records between its own.
+    /// Copies a whole bucket into `tail`, merging in the records of `more`.
     fn copy(
         &mut self,
         tail: &mut Tail,
@@ -190,7 +189,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(())
     }
 
-    /// Writes the last leaf, and the branches from there up to the root, whose number is returned.
+    /// Writes the last leaf and the branches above it, and returns the new root's page ID.
     fn close(&mut self, tail: &mut Tail) -> Result<u64, BoltError> {
         if !tail.draft.is_empty() || tail.leaves.is_empty() {
             let last = std::mem::take(&mut tail.draft);
@@ -199,7 +198,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         let mut children = std::mem::take(&mut tail.leaves);
         let mut was_replaced = false;
         while let Some(mut branch) = tail.spine.pop() {
-            // The last leaf stays as it was; the branches above it do not.
+            // The old last leaf is reused, but each branch above it is replaced.
             if was_replaced {
                 branch.pop();
             }
@@ -213,7 +212,6 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(children.first().map_or(0, |(_, root)| *root))
     }
 
-    /// Writes one level of branches.
     fn branches(&mut self, children: &[Child]) -> Result<Vec<Child>, BoltError> {
         let parts = split(children, self.bolt.meta.page_size_bytes as usize);
         let mut written = Vec::with_capacity(parts.len());
@@ -227,7 +225,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(written)
     }
 
-    /// Puts a page behind all others.
+    /// Appends a page to the file.
     fn put(&mut self, kind: Kind, draft: Draft) -> Result<Child, BoltError> {
         let size = self.bolt.meta.page_size_bytes as usize;
         let id = self.first_waiting + (self.waiting.len() / size) as u64;
@@ -248,7 +246,7 @@ impl<F: Read + Write + Seek> Extension<F> {
     }
 }
 
-/// Splits the children of one level into branches, none of which has a single child, if there are two at all.
+/// Splits one level's children into branch pages. Each gets at least two children, unless there is only one in total.
 fn split(children: &[Child], page_bytes: usize) -> Vec<Range<usize>> {
     let mut parts = Vec::new();
     let (mut start, mut filled) = (0, HEADER_BYTES);
@@ -263,7 +261,7 @@ fn split(children: &[Child], page_bytes: usize) -> Vec<Range<usize>> {
     if children.len() == start + 1
         && let Some(before) = parts.last_mut()
     {
-        // Pages that overflow are allowed, so that the one before may also take this child.
+        // Avoid a single child: take one from the previous branch, or join that branch, which may use overflow pages.
         if before.len() > 2 {
             (before.end, start) = (before.end - 1, start - 1);
         } else {
@@ -275,11 +273,12 @@ fn split(children: &[Child], page_bytes: usize) -> Vec<Range<usize>> {
     parts
 }
 
-/// A page that is being made.
+/// A page under construction.
 #[derive(Debug, Default)]
 struct Draft {
     first: Vec<u8>,
-    /// Of each element its four words, but for the key's position and size, and where its key begins in `bytes`, and how long that is.
+    /// For each element: its four header words (without the key's position and size), and the key's offset and length
+    /// in `bytes`.
     elements: Vec<([u32; 4], usize, usize)>,
     bytes: Vec<u8>,
 }
@@ -293,7 +292,7 @@ impl Draft {
         HEADER_BYTES + ELEMENT_BYTES * self.elements.len() + self.bytes.len()
     }
 
-    /// Whether a further element fits. The first always does: its page is then as long as it must be.
+    /// Returns whether another element fits. The first always does, using overflow pages if necessary.
     fn has_room(&self, element_bytes: usize, page_bytes: u32) -> bool {
         self.is_empty() || self.size_bytes() + ELEMENT_BYTES + element_bytes <= page_bytes as usize
     }
@@ -316,7 +315,7 @@ impl Draft {
         out.extend_from_slice(&(self.elements.len() as u16).to_le_bytes());
         out.extend_from_slice(&(pages as u32 - 1).to_le_bytes());
         for (index, (words, at, key_bytes)) in self.elements.iter().enumerate() {
-            // Counted from the element itself.
+            // bbolt stores the offset relative to the element's own header.
             let position = (ELEMENT_BYTES * (self.elements.len() - index) + at) as u32;
             let key_bytes = *key_bytes as u32;
             let words = match kind {
@@ -337,7 +336,7 @@ mod tests {
 
     type Records = BTreeMap<Vec<u8>, Vec<u8>>;
 
-    /// A small file with the bucket list alone, made by the same code.
+    /// Builds a minimal file that has only an empty bucket list.
     fn file() -> Memory<Vec<u8>> {
         let meta = super::super::Meta { page_size_bytes: 1024, pages: 3, transaction: 6, root: 2, freelist: None };
         let mut bytes = vec![0; 2 * 1024];
@@ -373,11 +372,11 @@ mod tests {
     }
 
     fn record(n: u32) -> (Vec<u8>, Vec<u8>) {
-        // Some are larger than a page.
+        // Some records are larger than a page.
         (n.to_be_bytes().to_vec(), vec![n as u8; if n % 97 == 5 { 3000 } else { n as usize % 120 }])
     }
 
-    /// Whatever was added in whatever portions is there, in order, in a tree that bbolt can balance.
+    /// After each batch, all records are present and ordered, and the tree satisfies bbolt's balance invariants.
     #[test]
     fn portions_of_any_size_come_behind_one_another() {
         let mut file = file();

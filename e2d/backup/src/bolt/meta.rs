@@ -5,30 +5,29 @@ use std::io::{self, Read, Seek, SeekFrom};
 
 const MAGIC: u32 = 0xED0C_DAED;
 const VERSION: u32 = 2;
-/// A page's header, before the meta itself.
+/// The size of the page header that precedes the meta structure.
 const HEADER_BYTES: u64 = 16;
 const META_BYTES: usize = 64;
-/// How much of the meta its checksum covers.
+/// The number of bytes that the meta checksum covers.
 const SUMMED_BYTES: usize = 56;
-/// What marks a page as a meta page.
 const META_FLAG: u16 = 4;
-/// What stands for "free pages are not listed".
+/// The freelist page ID of a file that stores no freelist.
 const NO_FREELIST: u64 = u64::MAX;
 /// The page sizes of the systems that etcd runs on, from 1 KiB to 64 KiB.
 const PAGE_SIZE_BITS: std::ops::RangeInclusive<u32> = 10..=16;
 
-/// What a file says of itself.
+/// The content of a bbolt meta page.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Meta {
     /// 1 KiB to 64 KiB, a power of two.
     pub page_size_bytes: u32,
-    /// How many pages there are, the two meta pages included.
+    /// The page count, including the two meta pages.
     pub pages: u64,
-    /// Counts the transactions that were committed.
+    /// The ID of the last committed transaction.
     pub transaction: u64,
-    /// The page of the top-level buckets.
+    /// The root page of the top-level bucket list.
     pub root: u64,
-    /// The page that lists the free ones, if one does. etcd keeps none.
+    /// The freelist page, if any. etcd does not store one.
     pub freelist: Option<u64>,
 }
 
@@ -52,12 +51,12 @@ impl Meta {
         (valid && meta.root < meta.pages).then_some(meta)
     }
 
-    /// Where its page begins: the two are written by turns.
+    /// Returns the file offset of this meta page. Transactions alternate between the two.
     pub(super) fn start(&self) -> u64 {
         self.transaction % 2 * u64::from(self.page_size_bytes)
     }
 
-    /// The beginning of its page, as it is written. The counter of the top-level buckets, which nobody uses, is 0.
+    /// Serializes the page header and the meta structure. The root bucket's sequence number is unused and written as 0.
     pub(super) fn page(&self) -> Vec<u8> {
         let mut meta = [MAGIC, VERSION, self.page_size_bytes, 0].map(u32::to_le_bytes).concat();
         let freelist = self.freelist.unwrap_or(NO_FREELIST);
@@ -78,10 +77,10 @@ fn read_at<R: Read + Seek>(file: &mut R, page_start: u64) -> Result<Option<Meta>
     }
 }
 
-/// The newest valid meta page of a file.
+/// Reads the newest valid meta page of a file.
 pub(super) fn newest<R: Read + Seek>(file: &mut R) -> Result<Meta, BoltError> {
     let first = read_at(file, 0)?;
-    // Where the second page begins is known from the first, or else from where a valid one is.
+    // The first meta page gives the offset of the second. If it is corrupt, try every page size.
     let sizes: Vec<u32> = match &first {
         Some(meta) => vec![meta.page_size_bytes],
         None => PAGE_SIZE_BITS.map(|bits| 1 << bits).collect(),

@@ -6,8 +6,8 @@ use std::ops::Range;
 
 const HEADER_BYTES: u64 = 16;
 const ELEMENT_BYTES: u64 = 16;
-/// How much of a page is kept in memory: the header and as many elements as its counter can say. Large
-/// values lie behind that and are read when they are asked for.
+/// Maximum bytes of a page kept in memory: the header plus the largest possible element array. Values beyond that are
+/// read on demand.
 const HEAD_BYTES: u64 = HEADER_BYTES + ELEMENT_BYTES * u16::MAX as u64;
 /// The longest key that bbolt writes, in bytes.
 const MAX_KEY_BYTES: u64 = 32768;
@@ -18,20 +18,20 @@ pub(super) enum Kind {
     Leaf,
 }
 
-/// A page, with as much of it in memory as there may be elements.
+/// A B+tree page. At least its header and element array are in memory.
 #[derive(Debug)]
 pub(super) struct Page {
     pub(super) id: u64,
     pub(super) kind: Kind,
     pub(super) count: usize,
-    /// How many pages of the file it takes; 0 for one inside another.
+    /// The number of file pages that it occupies, including overflow pages. 0 for an inline page.
     pub(super) length: u64,
     start: u64,
     size_bytes: u64,
     head: Vec<u8>,
 }
 
-/// An element of a leaf; positions are counted from the start of the page.
+/// A leaf element. Ranges are relative to the start of the page.
 #[derive(Debug)]
 pub(super) struct Leaf {
     pub(super) is_bucket: bool,
@@ -39,14 +39,13 @@ pub(super) struct Leaf {
     pub(super) value: Range<u64>,
 }
 
-/// An element of a branch.
+/// A branch element.
 pub(super) struct Branch {
     pub(super) key: Range<u64>,
     pub(super) child: u64,
 }
 
 impl Page {
-    /// Reads a page by its number.
     pub(super) fn read<R: Read + Seek>(file: &mut R, meta: &Meta, id: u64) -> Result<Self, BoltError> {
         let wrong = |what| BoltError::Page { page: id, what };
         if id < 2 || id >= meta.pages {
@@ -73,7 +72,7 @@ impl Page {
         Self { id, kind, count, length, start, size_bytes, head }.checked()
     }
 
-    /// Takes a page that lies inside another one.
+    /// Parses the page of an inline bucket.
     pub(super) fn inline(bytes: &[u8]) -> Result<Self, BoltError> {
         let (_, kind, count, _) = header(bytes).ok_or(BoltError::Page { page: 0, what: "invalid page type" })?;
         Self { id: 0, kind, count, length: 0, start: 0, size_bytes: bytes.len() as u64, head: bytes.to_vec() }.checked()
@@ -128,7 +127,7 @@ impl Page {
         Ok(Branch { key: self.key(at + position, key_size)?, child: high << 32 | low })
     }
 
-    /// How many elements have keys that are `before` something, where those come first.
+    /// Returns the index of the first element whose key does not satisfy `before`, by binary search.
     pub(super) fn position<R: Read + Seek>(
         &self,
         file: &mut R,
@@ -144,7 +143,7 @@ impl Page {
         Ok(low)
     }
 
-    /// Copies a part of the page, which the caller has got from an element.
+    /// Copies an element's key or value range into `out`.
     pub(super) fn copy<R: Read + Seek>(
         &self,
         file: &mut R,
@@ -163,7 +162,7 @@ impl Page {
     }
 }
 
-/// A page's own number, its kind, how many elements it has, and how many further pages it takes.
+/// Parses a page header into its ID, kind, element count and number of overflow pages.
 fn header(bytes: &[u8]) -> Option<(u64, Kind, usize, u64)> {
     let (id, rest) = bytes.split_first_chunk::<8>()?;
     let (flags, rest) = rest.split_first_chunk::<2>()?;

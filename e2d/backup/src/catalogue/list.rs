@@ -4,23 +4,21 @@ use crate::archive::{ArchiveName, Part};
 use crate::store::{Entry, Key, Stamp, Store, StoreError, each};
 use std::collections::BTreeMap;
 
-/// The most names of other objects that are kept.
+/// Maximum number of unrecognized objects, and of Go e2d backups, that a listing keeps.
 const MAX_OTHERS: usize = 1000;
-/// How the keys of the program before begin: `etcd.snapshot`, `etcd.snapshot.<time>`,
-/// `etcd.snapshot.LATEST`.
+/// The key prefix of Go e2d's objects: `etcd.snapshot`, `etcd.snapshot.<time>` and `etcd.snapshot.LATEST`.
 pub(super) const OLD: &str = "etcd.snapshot";
 
-/// One state of one object.
+/// Identifies one version of an object in a listing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct State {
     size_bytes: u64,
     stamp: Stamp,
 }
 
-/// What lists show of one archive.
+/// The objects of one snapshot that a listing shows.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Parts {
-    /// The data's size.
     pub(super) data_bytes: Option<u64>,
     pub(super) manifest: Option<State>,
     pub(super) key: Option<State>,
@@ -39,18 +37,18 @@ impl Parts {
     }
 }
 
-/// The folder of archives.
+/// A listing of the snapshot prefix.
 #[derive(Debug, Default)]
 pub(super) struct Archives {
-    /// The newest.
+    /// The newest snapshots.
     pub(super) named: BTreeMap<ArchiveName, Parts>,
-    /// How many there are besides, all of them older.
+    /// The number of older snapshots omitted.
     pub(super) left_out: usize,
-    /// Other objects in it. At most 1000 are named.
+    /// Unrecognized objects, up to 1000.
     pub(super) foreign: Vec<Key>,
 }
 
-/// Lists archives whose keys begin like this, and keeps the newest `keep`.
+/// Lists the snapshots under a key prefix, and returns the newest `keep` of them.
 pub(super) async fn archives(store: &dyn Store, prefix: &str, keep: usize) -> Result<Archives, StoreError> {
     let mut found = Archives::default();
     each(store, prefix, None, |entry| {
@@ -59,7 +57,7 @@ pub(super) async fn archives(store: &dyn Store, prefix: &str, keep: usize) -> Re
             None if found.foreign.len() < MAX_OTHERS => found.foreign.push(entry.key),
             None => {}
         }
-        // Keys come in the order of names, so what goes is complete.
+        // Keys sort like snapshot names, so all parts of the evicted snapshot have already been listed.
         if found.named.len() > keep {
             found.named.pop_first();
             found.left_out += 1;
@@ -69,7 +67,7 @@ pub(super) async fn archives(store: &dyn Store, prefix: &str, keep: usize) -> Re
     Ok(found)
 }
 
-/// Lists backups of the program before.
+/// Lists Go e2d's backups.
 pub(super) async fn old(store: &dyn Store) -> Result<Vec<Entry>, StoreError> {
     let mut old = Vec::new();
     each(store, OLD, None, |entry| {

@@ -10,20 +10,19 @@ use crate::keys::Keys;
 use crate::store::{Span, Store, StoreError};
 use std::error::Error;
 
-/// The longest reason that is kept, in characters.
 const MAX_REASON: usize = 500;
 
-/// What came of reading one object.
+/// The result of reading one object.
 #[derive(Debug)]
 enum Read<T> {
     Done(T),
-    /// It was deleted since it was listed.
+    /// The object was deleted after it was listed.
     Gone,
-    /// It cannot be read, while others can: why.
+    /// An error that affects only this object, such as access denied.
     Closed(String),
 }
 
-/// What came of reading one object in one state; nothing if it was not read yet.
+/// The cached read of one version of an object. `None` until it is first read.
 #[derive(Debug)]
 struct Object<T>(Option<(State, Read<T>)>);
 
@@ -34,7 +33,7 @@ impl<T> Default for Object<T> {
 }
 
 impl<T> Object<T> {
-    /// The listed state, if that is to be read. What could not be read is read again each time.
+    /// Returns the listed version if it is not cached. Failed reads are always retried.
     fn wanted(&self, listed: Option<State>) -> Option<State> {
         listed.filter(|listed| !matches!(&self.0, Some((seen, Read::Done(_))) if seen == listed))
     }
@@ -50,14 +49,13 @@ impl<T> Object<T> {
     }
 }
 
-/// What is wrong with a manifest.
 #[derive(Debug)]
 enum Bad {
     Damaged(String),
     Unreadable(String),
 }
 
-/// What is to be read, and in which state lists show it.
+/// The objects of a snapshot that need to be read, with their listed versions.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Wanted {
     manifest: Option<State>,
@@ -66,31 +64,31 @@ pub(super) struct Wanted {
     data: bool,
 }
 
-/// The objects of one archive, as far as they were read.
+/// The cached metadata objects of one snapshot.
 #[derive(Debug, Default)]
 pub(super) struct Objects {
     manifest: Object<Result<Archive, Bad>>,
     check: Object<Option<Check>>,
-    /// The wrapped data key of an encrypted archive; `None` for one that this version does not understand.
+    /// The wrapped data key of an encrypted snapshot. Holds `None` if this version cannot parse it.
     key: Object<Option<WrappedKey>>,
-    /// The data's size, where lists do not show it.
+    /// The size of the data object, if the listing did not show it.
     data_bytes: Option<Read<u64>>,
 }
 
 impl Objects {
-    /// What must be read to say what lists show now; `None` for nothing.
+    /// Returns the reads needed to bring the cache up to date with a listing, or `None` if there are none.
     pub(super) fn wanted(&self, parts: &Parts) -> Option<Wanted> {
         parts.manifest?;
         let manifest = self.manifest.wanted(parts.manifest);
         let check = self.check.wanted(parts.check);
         let key = self.key.wanted(parts.key);
-        // Its key comes before the manifest's: it may have been written after the list had passed it.
+        // The data object sorts before the manifest, so it may have been written after the listing passed its key.
         let data = parts.data_bytes.is_none();
         let is_news = data || [manifest, check, key].iter().any(Option::is_some);
         is_news.then_some(Wanted { manifest, check, key, data })
     }
 
-    /// Reads it. What keeps a single object from being read is part of the outcome.
+    /// Performs the reads. An error that affects only one object is recorded in the result instead of returned.
     pub(super) async fn read(store: &dyn Store, name: ArchiveName, wanted: Wanted) -> Result<Self, StoreError> {
         let mut read = Self::default();
         if let Some(state) = wanted.manifest {
@@ -112,7 +110,7 @@ impl Objects {
         Ok(read)
     }
 
-    /// Takes what was read since.
+    /// Updates the cache with newer reads.
     pub(super) fn take(&mut self, later: Self) {
         self.manifest.replace(later.manifest);
         self.check.replace(later.check);
@@ -120,13 +118,13 @@ impl Objects {
         self.data_bytes = later.data_bytes;
     }
 
-    /// Whether one of them is there and cannot be read.
+    /// Returns whether any of the objects exists but cannot be read.
     pub(super) fn is_closed(&self) -> bool {
         let data = matches!(self.data_bytes, Some(Read::Closed(_)));
         data || self.manifest.is_closed() || self.check.is_closed() || self.key.is_closed()
     }
 
-    /// Puts the archive where it belongs.
+    /// Adds the snapshot to `contents` as restorable, damaged, unreadable or incomplete.
     pub(super) fn sort_into(&self, contents: &mut Contents, keys: &Keys, name: ArchiveName, parts: &Parts) {
         if parts.manifest.is_none() {
             if parts.data_bytes.is_some() || parts.key.is_some() {
@@ -151,7 +149,8 @@ impl Objects {
         }
     }
 
-    /// Why an archive cannot be opened with these keys, or may not be: whoever encrypts takes none that anybody could have written.
+    /// Returns why a snapshot cannot be used with these keys. If encryption is on, an unencrypted snapshot is rejected,
+    /// because anyone with access to the store could have written it.
     fn locked(&self, keys: &Keys, archive: &Archive) -> Option<String> {
         let Some(encryption) = &archive.manifest.encryption else {
             return keys.encrypts().then(|| "snapshot is not encrypted, but encryption is required".to_owned());
@@ -197,7 +196,8 @@ impl Objects {
             Some((_, Read::Closed(reason))) if parts.check.is_some() => (None, Some(reason.clone())),
             _ => (None, None),
         };
-        // Nobody finds less than the manifest claims and calls that sound.
+        // Ignore a result that belongs to another snapshot, or that is sound at a lower revision than the manifest's,
+        // which is impossible.
         let fits = |check: &&Check| {
             let found = if let Outcome::Sound(found) = &check.outcome { Some(found.revision) } else { None };
             check.archive == archive.id && found.is_none_or(|found| found >= archive.manifest.revision)
@@ -223,7 +223,7 @@ impl<T> Read<T> {
     }
 }
 
-/// A store that does not answer says nothing about any object; one that answers says why it keeps this one.
+/// Separates errors that affect only this object from those that affect the whole store, which are returned.
 fn outcome<T>(found: Result<Option<T>, StoreError>) -> Result<Read<T>, StoreError> {
     match found {
         Ok(Some(found)) => Ok(Read::Done(found)),
@@ -254,7 +254,7 @@ fn understand(name: ArchiveName, bytes: &[u8]) -> Result<Archive, Bad> {
     Ok(archive)
 }
 
-/// Reads the record of the last read-back: `Done(None)` for one that this version does not understand.
+/// Reads a snapshot's verification result. Returns `Done(None)` if this version cannot parse it.
 async fn check(store: &dyn Store, name: ArchiveName) -> Result<Read<Option<Check>>, StoreError> {
     let found = store.get(&name.key(Part::Check), MAX_CHECK_BYTES).await;
     Ok(outcome(found)?.map(|object| {
@@ -274,7 +274,7 @@ pub(super) fn chain(error: &dyn Error) -> String {
     cut(&e2d_support::error::chain(error))
 }
 
-/// What others wrote is kept only so far.
+/// Limits the length of a reason, which may come from an untrusted object.
 fn cut(reason: &str) -> String {
     reason.chars().take(MAX_REASON).collect()
 }

@@ -22,19 +22,19 @@ use std::time::Duration;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-/// How many archives are read at once.
+/// The number of snapshots whose metadata is read concurrently.
 const AT_ONCE: usize = 16;
 /// How often Go e2d's backups are listed once the store has a verified snapshot of a running cluster.
 const OLD_EVERY: Duration = Duration::from_hours(1);
 
-/// Whoever looks at a store again and again.
+/// Polls a store's catalogue, with a cache of the objects already read.
 #[derive(Debug)]
 pub struct Reader {
     store: Arc<dyn Store>,
     keys: Keys,
     keep: usize,
     known: BTreeMap<ArchiveName, Objects>,
-    /// The last archive whose data key was unwrapped.
+    /// The last snapshot whose data key was successfully unwrapped.
     opened: Option<ArchiveId>,
     deltas: Deltas,
     /// Go e2d's backups, and when they were listed.
@@ -42,19 +42,18 @@ pub struct Reader {
 }
 
 impl Reader {
-    /// A reader that has seen nothing yet, and that looks at the newest `keep` archives alone.
+    /// Creates a reader with an empty cache, which reads only the newest `keep` snapshots.
     #[must_use]
     pub fn new(store: Arc<dyn Store>, keys: Keys, keep: usize) -> Self {
         Self { store, keys, keep, known: BTreeMap::new(), opened: None, deltas: Deltas::default(), old: None }
     }
 
-    /// The store.
     #[must_use]
     pub fn store(&self) -> &Arc<dyn Store> {
         &self.store
     }
 
-    /// Looks. After an error, what had been read until then need not be read again.
+    /// Reads the current catalogue. Objects read before an error stay cached for the next call.
     pub async fn read(&mut self) -> Result<Contents, StoreError> {
         let mut contents = self.snapshots().await?;
         contents.old = self.old_backups(&contents).await?;
@@ -68,7 +67,8 @@ impl Reader {
         self.known.retain(|name, _| named.contains_key(name));
         self.learn(&named).await?;
         if self.known.values().any(Objects::is_closed) {
-            // Where nobody lets us in any more, nothing was learned: then it is no matter of single objects.
+            // If the lineage object is unreadable too, access to the whole store was lost: fail instead of blaming
+            // single objects.
             lineage::read(&*self.store).await?;
         }
         let mut contents = Contents { left_out, foreign, ..Contents::default() };
@@ -99,8 +99,8 @@ impl Reader {
         Ok(old)
     }
 
-    /// Unwraps the data key of the newest archive that is encrypted. A master key is known by its name, and only this shows that it
-    /// is the right one, or that whoever holds it can be asked.
+    /// Unwraps the data key of the newest encrypted snapshot. A matching master key ID does not prove that the key is
+    /// correct, or that its provider is reachable.
     async fn open_newest(&mut self, contents: &mut Contents) -> Result<(), StoreError> {
         let is_encrypted = |listed: &Listed| listed.archive.manifest.encryption.is_some();
         let Some(newest) = contents.archives.iter().rposition(is_encrypted) else { return Ok(()) };
@@ -123,7 +123,7 @@ impl Reader {
         Ok(())
     }
 
-    /// Reads what is not known as lists show it, 16 archives at a time.
+    /// Reads the listed objects that are not cached, 16 snapshots at a time.
     async fn learn(&mut self, named: &BTreeMap<ArchiveName, Parts>) -> Result<(), StoreError> {
         let nothing = Objects::default();
         let wanted = |(name, parts): (&ArchiveName, &Parts)| {

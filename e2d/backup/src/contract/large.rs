@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use tokio::io::{AsyncRead, AsyncReadExt as _, ReadBuf};
 
-/// More than two parts of S3's smallest size, and no multiple of anything.
+/// Larger than two minimum-size S3 multipart parts, and deliberately unaligned.
 const SIZE: usize = 12 * 1024 * 1024 + 13;
 
 async fn read(store: &Arc<dyn Store>, key: &Key, span: Span) -> Result<(u64, Vec<u8>), Violation> {
@@ -54,7 +54,7 @@ pub(super) async fn a_stream_only_creates(stores: Handles) -> Result<(), Violati
     ensure(found.as_ref().is_some_and(|found| found.bytes == b"first"), || format!("object was modified: {found:?}"))
 }
 
-/// Nothing that looks like an object may be left: not under its name, and not under another one.
+/// Requires that no object remains, under this key or any other.
 async fn ensure_nothing(store: &Arc<dyn Store>, key: &Key) -> Result<(), Violation> {
     let found = get(store, key).await?.map(|found| found.bytes.len());
     ensure(found.is_none(), || format!("partial object of {found:?} bytes remains"))?;
@@ -62,7 +62,7 @@ async fn ensure_nothing(store: &Arc<dyn Store>, key: &Key) -> Result<(), Violati
     ensure(listed.is_empty(), || format!("leftover objects: {listed:?}"))
 }
 
-/// A source that gives some bytes and then fails, or never gives more.
+/// A source that yields some bytes, and then fails or stalls forever.
 struct Cut {
     bytes: io::Cursor<Vec<u8>>,
     then: Then,
@@ -104,7 +104,7 @@ pub(super) async fn a_cancelled_stream_leaves_nothing(stores: Handles) -> Result
     let mut source = Cut { bytes: io::Cursor::new(noise(6, SIZE)), then: Then::Stall };
     {
         let mut stream = stores[0].put_stream(&key, &mut source);
-        // Until the source has nothing more to give; then the future is dropped.
+        // Poll until the source stalls, and then drop the future.
         std::future::poll_fn(|cx| {
             if stream.as_mut().poll(cx).is_ready() {
                 return Poll::Ready(Err(Violation("upload finished before its source did".to_owned())));

@@ -4,7 +4,7 @@ use super::{Handles, Violation, create, done, ensure, key, list_all};
 use crate::store::{Condition, Entry, Prefix, Store};
 use std::sync::Arc;
 
-/// Names that sort otherwise as folders than as texts: `-` and `.` come before `/`, `0` after it.
+/// Keys whose byte order differs from a directory walk's: `-` and `.` sort before `/`, and `0` after it.
 const NAMES: [&str; 13] =
     ["a", "a-b/x", "a.b", "b/1", "b/10", "b/2", "b/c-d", "b/c/1", "b/c/2", "b/c0", "b0", "c/d/e/f/g", "z"];
 
@@ -51,7 +51,7 @@ pub(super) async fn prefixes_are_texts_and_not_folders(stores: Handles) -> Resul
     for prefix in ["", "a", "a-", "b", "b/", "b/1", "b/c", "b/c/", "c/d/e", "c/d/e/f/g", "d", "b/d", "b/c/1/", "zz"] {
         let mut expected: Vec<&str> = NAMES.into_iter().filter(|name| name.starts_with(prefix)).collect();
         expected.sort_unstable();
-        // A file has nothing below it: a folder store may say so instead of listing nothing.
+        // This prefix treats a file as a directory, so a directory store may return an error instead of an empty page.
         if prefix == "b/c/1/" {
             continue;
         }
@@ -90,7 +90,7 @@ pub(super) async fn a_list_tells_the_states_of_an_object_apart(stores: Handles) 
         ensure(seen.iter().all(|stamp| *stamp == seen[0]), || format!("stamp changed without a write: {seen:?}"))?;
         let before = stamps[..stamps.len() - seen.len()].contains(&seen[0]);
         ensure(!before, || format!("round {round}: stamp was reused: {stamps:?}"))?;
-        // Of the same size, so that nothing else tells.
+        // Keep the size the same, so that only the stamp reveals the change.
         let bytes = [b'1' + round];
         version = done("put", stores[0].put(&key, &bytes, Condition::Matches(version)).await)?;
     }

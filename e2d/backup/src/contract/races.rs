@@ -9,7 +9,7 @@ use tokio::task::JoinSet;
 const WRITERS: usize = 8;
 const ROUNDS: usize = 25;
 
-/// Lets all writers write at one moment and returns the winner, whose bytes must be there.
+/// Releases all writers at once, checks that exactly one won and that its bytes are stored, and returns its version.
 async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Version, Violation> {
     let barrier = Arc::new(Barrier::new(WRITERS));
     let mut writers = JoinSet::new();
@@ -37,7 +37,7 @@ async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Versi
     }
 }
 
-/// S1: the right to begin an epoch is taken by one.
+/// S1: only one node can claim a new epoch.
 pub(super) async fn of_many_creators_one_wins(stores: Handles) -> Result<(), Violation> {
     for round in 0..ROUNDS {
         race(&stores, &key(&format!("rounds/{round}"))?, Condition::Absent).await?;
@@ -61,7 +61,7 @@ pub(super) async fn of_many_replacers_one_wins(stores: Handles) -> Result<(), Vi
     Ok(())
 }
 
-/// Adds one to a counter, as often as asked, by compare-and-swap.
+/// Increments a counter `times` times by compare-and-swap.
 pub(super) async fn count(store: &Arc<dyn Store>, key: &Key, times: usize) -> Result<(), Violation> {
     let mut left = times;
     while left > 0 {
@@ -116,8 +116,7 @@ pub(super) async fn a_stream_and_a_put_race_fairly(stores: Handles) -> Result<()
     Ok(())
 }
 
-/// A replacement and a deletion at one moment: whichever is first, the object is gone in the end, or the
-/// replacement was refused.
+/// When a replacement races with a delete, the object ends up deleted in either order.
 pub(super) async fn a_deleted_object_is_not_replaced(stores: Handles) -> Result<(), Violation> {
     for round in 0..ROUNDS {
         let key = key(&format!("rounds/{round}"))?;

@@ -3,7 +3,7 @@
 use super::{Handles, Violation, create, done, ensure, get, key, list_all, noise, refused};
 use crate::store::{Condition, Span, Version};
 
-/// S2: an empty store answers, and what it answers is not an error.
+/// S2: reading an empty store succeeds and finds nothing.
 pub(super) async fn an_empty_store_says_so(stores: Handles) -> Result<(), Violation> {
     for store in &stores {
         ensure(!store.describe().is_empty(), || "store description is empty".to_owned())?;
@@ -64,7 +64,7 @@ pub(super) async fn only_what_was_read_is_replaced(stores: Handles) -> Result<()
     ensure(same, || format!("stale read: {found:?}"))
 }
 
-/// S22: a hostile object costs no memory.
+/// S22: an oversized object is not loaded into memory.
 pub(super) async fn what_is_too_large_is_not_read(stores: Handles) -> Result<(), Violation> {
     use crate::store::StoreError;
     let key = key("archives/1/m")?;

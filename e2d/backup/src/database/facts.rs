@@ -9,66 +9,62 @@ use prost::Message;
 use serde::{Deserialize, Serialize};
 use std::io::{Read, Seek};
 
-/// The largest entry outside the keyspace, in bytes: a role of etcd's own users, which can list many keys.
+/// Maximum size of an entry outside the keyspace. The largest are auth roles, which can list many keys.
 const MAX_ENTRY_BYTES: u64 = 4 * 1024 * 1024;
-/// The most members that are read. etcd itself advises against more than seven.
+/// Maximum number of members to parse. etcd recommends at most seven.
 const MAX_MEMBERS: usize = 1000;
 
-/// What a database says of itself.
+/// An etcd database's metadata and statistics.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Facts {
-    /// The store's revision: that of the newest change, or of the newest compaction if that is higher.
+    /// The revision of the latest record, or of the latest compaction if that is higher.
     pub revision: Revision,
-    /// The newest revision that was compacted away, finished or only begun; 0 for none.
+    /// The revision of the latest compaction, finished or only scheduled. 0 if there was none.
     pub compact_revision: Revision,
     /// The number of live keys. Above 1.8 million it is an estimate if a compaction was in progress.
     pub keys: u64,
-    /// How many changes are kept, deletions and superseded values included.
+    /// The number of MVCC records, including tombstones and superseded versions.
     pub changes: u64,
-    /// The raft index of the last entry applied; 0 if the database was never part of a server.
+    /// The index of the last applied Raft entry. 0 if no server has used the database.
     pub raft_index: u64,
-    /// Its term; etcd 3.4 does not store it.
+    /// The term of that entry. etcd 3.4 does not store it.
     pub raft_term: Option<u64>,
-    /// The raft ids of the voters, as far as they are stored (since etcd 3.5).
+    /// Empty before etcd 3.5, which added the Raft configuration to the database.
     pub voters: Vec<MemberId>,
-    /// The raft ids of the learners, as far as they are stored (since etcd 3.5).
+    /// Empty before etcd 3.5.
     pub learners: Vec<MemberId>,
     /// The version of the stored schema, such as `3.6.0` (since etcd 3.6).
     pub storage_version: Option<String>,
     /// The cluster's version, such as `3.5.0`.
     pub cluster_version: Option<String>,
-    /// The members, by id.
+    /// Sorted by ID.
     pub members: Vec<Member>,
-    /// The alarms that are raised.
+    /// The active alarms.
     pub alarms: Vec<Alarm>,
-    /// How many leases there are.
+    /// The number of leases.
     pub leases: u64,
-    /// Whether etcd asks its clients for a user and password.
     pub auth_enabled: bool,
     /// The revision of the users and roles.
     pub auth_revision: u64,
     /// The size of all pages.
     pub size_bytes: u64,
-    /// The size of the pages that are not free.
+    /// The database size, excluding free pages.
     pub in_use_bytes: u64,
 }
 
-/// A member as the database knows it.
+/// An entry of the `members` bucket.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct Member {
-    /// Its raft id.
     #[serde(deserialize_with = "id")]
     pub id: MemberId,
-    /// Its name; empty before its first start.
+    /// Empty until the member first starts.
     #[serde(default)]
     pub name: String,
-    /// Where the others reach it.
     #[serde(rename = "peerURLs", default)]
     pub peer_urls: Vec<String>,
-    /// Where clients reach it; empty before its first start.
+    /// Empty until the member first starts.
     #[serde(rename = "clientURLs", default)]
     pub client_urls: Vec<String>,
-    /// Whether it does not vote yet.
     #[serde(rename = "isLearner", default)]
     pub is_learner: bool,
 }
@@ -77,37 +73,34 @@ fn id<'de, D: serde::Deserializer<'de>>(deserializer: D) -> Result<MemberId, D::
     u64::deserialize(deserializer).map(MemberId)
 }
 
-/// An alarm that a member raised.
+/// An active etcd alarm.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Alarm {
-    /// The member.
     pub member: MemberId,
-    /// What it is about.
     pub kind: AlarmKind,
 }
 
-/// What an alarm is about.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlarmKind {
-    /// The database has reached its quota.
+    /// NOSPACE: the database has reached its quota.
     NoSpace,
-    /// The members' data differ.
+    /// CORRUPT: the members' data has diverged.
     Corrupt,
-    /// One that this version does not know, by its number.
+    /// An alarm type that this version does not know.
     Other(i32),
 }
 
-/// A lease.
+/// An etcd lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lease {
-    /// Its id.
     pub id: i64,
-    /// How long it was granted for, in seconds.
+    /// The granted TTL, not the remaining one.
     pub ttl_seconds: i64,
 }
 
 impl Lease {
-    /// Its entry in the database (etcd `lease/leasepb/lease.proto`), with its whole time before it.
+    /// Returns the lease's key and value in the `lease` bucket (etcd `lease/leasepb/lease.proto`), with its full TTL
+    /// remaining.
     pub(crate) fn entry(&self) -> (Vec<u8>, Vec<u8>) {
         let entry = LeaseEntry { id: self.id, ttl: self.ttl_seconds, remaining_ttl: 0 };
         (self.id.to_be_bytes().to_vec(), entry.encode_to_vec())
@@ -152,7 +145,7 @@ pub(super) struct Meta {
 }
 
 impl<R: Read + Seek> Database<R> {
-    /// All leases. Takes 16 bytes of memory for each.
+    /// Returns all leases. Uses 16 bytes of memory for each.
     pub fn leases(&mut self) -> Result<Vec<Lease>, DatabaseError> {
         let mut leases = Vec::new();
         let mut reached = self.reached.clone();
@@ -165,7 +158,7 @@ impl<R: Read + Seek> Database<R> {
         Ok(leases)
     }
 
-    /// The oldest revision that can be read, and the newest.
+    /// Returns the oldest and the newest readable revision.
     pub fn revisions(&mut self) -> Result<(Revision, Revision), DatabaseError> {
         let mut reached = self.reached.clone();
         let compacted = self.meta(&mut reached)?.compact_revision;
@@ -272,7 +265,7 @@ impl<R: Read + Seek> Database<R> {
     }
 }
 
-/// Reads everything once. Each part marks the pages it reads, so that no page can belong to two of them.
+/// Validates the whole database. All buckets share one page bitmap, which detects a page that belongs to two.
 pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, DatabaseError> {
     let mut reached = database.reached.clone();
     let meta = database.meta(&mut reached)?;

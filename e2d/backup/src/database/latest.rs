@@ -13,25 +13,25 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
 use std::io::{Read, Seek};
 
-/// How many keys are remembered at once: just below where the map would grow to more than 9 MB.
+/// Maximum keys tracked at once. It is just below the count at which the map would grow beyond 9 MB.
 const MAX_TRACKED: usize = 229_000;
 
-/// How many parts are counted. The others have as many keys, within one in a thousand.
+/// Maximum partitions to count. The rest are extrapolated, which is accurate to about 0.1%.
 const MAX_COUNTED: u64 = 8;
 
 type Fingerprint = (u64, u64);
 
-/// Which keys are looked at: those whose fingerprint has this remainder.
+/// The keys whose fingerprint modulo `of` is `index`.
 #[derive(Clone, Copy, Debug)]
 struct Part {
     index: u64,
     of: u64,
 }
 
-/// Remembers the newest change of each key of one part of the keys.
+/// Tracks the latest record of each live key in one partition.
 #[derive(Debug)]
 pub(super) struct Tracker {
-    /// Random, so that nobody can make two keys with one fingerprint.
+    /// Randomly keyed, so that fingerprint collisions cannot be crafted.
     states: (RandomState, RandomState),
     part: Part,
     limit: usize,
@@ -39,13 +39,13 @@ pub(super) struct Tracker {
 }
 
 impl Tracker {
-    /// For all keys.
+    /// Creates a tracker whose single partition covers all keys.
     pub(super) fn new() -> Self {
         Self::with_limit(MAX_TRACKED)
     }
 
     fn with_limit(limit: usize) -> Self {
-        // A map that grows takes half as much again while it does.
+        // Preallocate, because resizing temporarily takes 50% more memory.
         let newest = HashMap::with_capacity(limit + 1);
         Self { states: Default::default(), part: Part { index: 0, of: 1 }, limit, newest }
     }
@@ -54,7 +54,7 @@ impl Tracker {
         (self.states.0.hash_one(key), self.states.1.hash_one(key))
     }
 
-    /// Takes the next change in the order of history.
+    /// Adds the next record, in revision order.
     pub(super) fn note(&mut self, key: &[u8], position: Position, deletion: bool) {
         let fingerprint = self.fingerprint(key);
         if fingerprint.0 % self.part.of != self.part.index {
@@ -67,12 +67,11 @@ impl Tracker {
         }
     }
 
-    /// Whether there are more keys than should be remembered at once.
+    /// Returns whether the number of keys exceeds the memory limit.
     pub(super) fn is_full(&self) -> bool {
         self.newest.len() > self.limit
     }
 
-    /// How many keys there are.
     pub(super) fn count(&self) -> u64 {
         self.newest.len() as u64
     }
@@ -81,8 +80,8 @@ impl Tracker {
         self.newest.get(&self.fingerprint(key)) == Some(&position)
     }
 
-    /// Reads the history for another part. Stops early when there are too many keys in part 0; the
-    /// others have as many, or nearly.
+    /// Scans the history for one partition. Only partition 0 stops early when it exceeds the limit, since the others
+    /// have about as many keys.
     fn fill<R: Read + Seek>(
         &mut self,
         database: &mut Database<R>,
@@ -103,7 +102,7 @@ impl Tracker {
         Ok(())
     }
 
-    /// Splits the keys until one part of them can be remembered, and remembers the first.
+    /// Doubles the number of partitions until the first fits in memory, and loads it.
     fn fill_first<R: Read + Seek>(&mut self, database: &mut Database<R>, until: Revision) -> Result<(), DatabaseError> {
         let mut of = 1;
         loop {
@@ -115,7 +114,7 @@ impl Tracker {
         }
     }
 
-    /// Goes on to the next part; `false` when there is none.
+    /// Loads the next partition. Returns `false` after the last.
     fn fill_next<R: Read + Seek>(
         &mut self,
         database: &mut Database<R>,
@@ -181,7 +180,7 @@ fn count_with<R: Read + Seek>(
     Ok(count * of / counted)
 }
 
-/// Goes through the keyspace from its first change to the last one of a revision.
+/// Scans the keyspace's records in order, up to and including a revision.
 pub(super) struct History {
     cursor: Cursor,
     reached: Reached,
@@ -194,13 +193,13 @@ impl History {
         Self::marking(database, until, database.reached.clone())
     }
 
-    /// Marks the pages it reads in `reached`.
+    /// Creates a scan that marks the pages it reads in `reached`.
     pub(super) fn marking<R: Read + Seek>(database: &Database<R>, until: Revision, reached: Reached) -> Self {
         Self { cursor: Cursor::new(database.keyspace.clone()), reached, until, value: Vec::new() }
     }
 
-    /// The next change, whether it is a deletion, and what it says; the marker of a raised revision says
-    /// nothing.
+    /// Returns the next record's position, whether it is a tombstone, and its metadata. A revision bump marker has no
+    /// metadata.
     pub(super) fn next<R: Read + Seek>(
         &mut self,
         database: &mut Database<R>,
@@ -223,12 +222,12 @@ impl History {
     }
 }
 
-/// The keys and values at one revision. See [`Database::latest`]. After an error it is over.
+/// An iterator over the live keys at one revision. See [`Database::latest`]. It ends after the first error.
 pub struct Latest<'a, R> {
     database: &'a mut Database<R>,
     at: Revision,
     tracker: Tracker,
-    /// `None` when it is over.
+    /// `None` once the iterator has ended.
     history: Option<History>,
 }
 
@@ -302,7 +301,7 @@ mod tests {
         assert_eq!([note(9, true, 0), note(10, true, 0)], [Some(0), None]);
     }
 
-    /// More keys than may be remembered at once are read in parts, and none is lost or comes twice.
+    /// Keys that exceed the memory limit are read in partitions, without losing or duplicating any.
     #[test]
     fn keys_in_parts_are_the_same_keys() {
         let bytes: &[u8] = include_bytes!("../../tests/data/etcd-3.6/snap.db");
@@ -310,7 +309,7 @@ mod tests {
         let facts = database.facts().unwrap();
         let at_once: BTreeSet<Vec<u8>> = database.latest(None).unwrap().map(|kv| kv.unwrap().key).collect();
         assert_eq!((facts.keys, at_once.len()), (135, 135));
-        // Which keys fall into the parts that are counted is a matter of luck: of 7 a part enough do, always.
+        // Partitions are random, so the extrapolated count at a limit of 7 needs a wide tolerance.
         for (limit, right) in [(134, 135..=135), (50, 135..=135), (7, 20..=400)] {
             let count = count_with(Tracker::with_limit(limit), &mut database, facts.revision).unwrap();
             assert!(right.contains(&count), "{count} keys counted, limit {limit}");

@@ -8,12 +8,12 @@ use e2d_core::id::Revision;
 use prost::Message as _;
 use std::fmt;
 
-/// The place of a change in the history of the keyspace.
+/// A record's position in the MVCC history: its revision and sub-revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Position {
     /// The transaction's revision.
     pub revision: Revision,
-    /// Which of its changes, from 0.
+    /// The sub-revision: the index of the change within its transaction, from 0.
     pub change: i64,
 }
 
@@ -24,14 +24,14 @@ impl fmt::Display for Position {
 }
 
 impl Position {
-    /// Whether no change can be between the two: it is the next one of the same revision, or the first of the next revision.
+    /// Returns whether this is the next sub-revision after `before`, or the first change of the next revision.
     #[must_use]
     pub fn is_next_to(self, before: Self) -> bool {
         let same = self.revision == before.revision && before.change.checked_add(1) == Some(self.change);
         same || (before.revision.0.checked_add(1) == Some(self.revision.0) && self.change == 0)
     }
 
-    /// Reads a bolt key, and whether it marks a deletion.
+    /// Parses a bbolt key into its position and whether it marks a tombstone.
     pub(crate) fn parse(bytes: &[u8]) -> Option<(Self, bool)> {
         let (revision, rest) = bytes.split_first_chunk::<8>()?;
         let (change, rest) = rest.strip_prefix(b"_")?.split_first_chunk::<8>()?;
@@ -45,19 +45,18 @@ impl Position {
     }
 }
 
-/// One change of one key, as the keyspace records it.
+/// An MVCC record: one change to one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// Its place in the history.
     pub position: Position,
-    /// Whether the key was deleted.
+    /// Whether the record is a tombstone.
     pub deletion: bool,
-    /// The bytes of etcd's `mvccpb.KeyValue`; of a deletion, only the key in it.
+    /// An encoded `mvccpb.KeyValue`. A tombstone's has only the key.
     pub value: Vec<u8>,
 }
 
 impl Record {
-    /// The record's own key.
+    /// Returns the record's bbolt key, which encodes its position.
     #[must_use]
     pub fn key(&self) -> Vec<u8> {
         let Position { revision, change } = self.position;
@@ -65,7 +64,7 @@ impl Record {
         [&revision.0.to_be_bytes(), b"_".as_slice(), &change.to_be_bytes(), mark].concat()
     }
 
-    /// Checks that etcd could have written it, and returns the lease that the key is bound to; 0 for none.
+    /// Validates the record, and returns the ID of the key's lease, or 0 if it has none.
     pub fn lease(&self) -> Result<i64, DatabaseError> {
         Ok(head(self.position, self.deletion, &self.value)?.map_or(0, |head| head.lease))
     }
@@ -77,24 +76,21 @@ pub struct KeyValue {
     /// The key; never empty for a client's key.
     #[prost(bytes = "vec", tag = "1")]
     pub key: Vec<u8>,
-    /// The revision in which the key was created last.
     #[prost(int64, tag = "2")]
     pub create_revision: i64,
-    /// The revision of this value.
     #[prost(int64, tag = "3")]
     pub mod_revision: i64,
-    /// Counts the values since the key was created, from 1.
+    /// 1 when the key is created, and incremented by each put.
     #[prost(int64, tag = "4")]
     pub version: i64,
-    /// The value.
     #[prost(bytes = "vec", tag = "5")]
     pub value: Vec<u8>,
-    /// The lease that the key is bound to; 0 for none.
+    /// The ID of the key's lease, or 0 if it has none.
     #[prost(int64, tag = "6")]
     pub lease: i64,
 }
 
-/// A [`KeyValue`] without its value, so that looking at a record does not copy it.
+/// A [`KeyValue`] without its value, so that inspecting a record does not copy it.
 #[derive(Clone, PartialEq, Eq, prost::Message)]
 pub(super) struct Head {
     #[prost(bytes = "vec", tag = "1")]
@@ -109,10 +105,10 @@ pub(super) struct Head {
     pub(super) lease: i64,
 }
 
-/// Reads a record and checks that etcd could have written it.
+/// Parses a record's metadata and checks that etcd could have written it.
 ///
-/// `None` stands for the marker that `etcdutl snapshot restore --bump-revision` leaves: a record with
-/// neither key nor value, which only raises the revision.
+/// Returns `None` for the marker that `etcdutl snapshot restore --bump-revision` leaves: a record with neither key nor
+/// value, which only bumps the revision.
 pub(super) fn head(position: Position, deletion: bool, value: &[u8]) -> Result<Option<Head>, DatabaseError> {
     let wrong = |what| Err(DatabaseError::Record { position, what });
     if value.is_empty() && !deletion {

@@ -6,11 +6,11 @@ use crate::bolt::{Cursor, Reached};
 use e2d_core::id::Revision;
 use std::io::{Read, Seek};
 
-/// The changes from one revision on, in their order. See [`Database::since`]. After an error it is over.
+/// An iterator over the records from one revision on, in order. See [`Database::since`]. It ends after the first error.
 pub struct Since<'a, R> {
     database: &'a mut Database<R>,
     reached: Reached,
-    /// `None` when it is over.
+    /// `None` once the iterator has ended.
     cursor: Option<Cursor>,
 }
 

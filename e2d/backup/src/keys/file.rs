@@ -5,12 +5,12 @@ use crate::store::BoxFuture;
 use e2d_core::id::Digest;
 use std::fmt;
 
-/// How this kind wraps: AES-256 key wrap (RFC 3394) under a key that is derived from the file's bytes.
+/// AES-256 key wrap (RFC 3394), under a key derived from the file's content.
 const WRAPPING: &str = "aes-256-kw";
-/// How much of the digest names the key, in hexadecimal digits.
+/// The number of hex digits of the digest that the key ID includes.
 const SHOWN_DIGITS: usize = 16;
 
-/// A key that was made from the bytes of a file.
+/// A master key derived from a key file.
 pub struct FileKey {
     kek: Secret,
     id: String,
@@ -23,7 +23,7 @@ impl fmt::Debug for FileKey {
 }
 
 impl FileKey {
-    /// Takes secret bytes, which nobody can guess.
+    /// Derives the key from the file's content, which must have high entropy.
     #[must_use]
     pub fn new(secret: &[u8]) -> Self {
         let digest = Digest(*derive(secret, b"e2d master key id 1")).to_string();

@@ -10,17 +10,18 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use zeroize::Zeroizing;
 
-/// scrypt's cost as a power of two, its block size, and its parallelism.
+/// The scrypt parameters `log_n`, `r` and `p`.
 const COST: (u8, u32, u32) = (15, 8, 1);
-/// The dearest that is accepted from a store: 256 MiB.
+/// The highest `log_n` accepted from a stored key. It needs 256 MiB.
 const MOST_COST: u8 = 18;
-/// How many derived keys are kept, since each takes so long.
+/// The number of derived keys to cache, because scrypt is slow.
 const KEPT: usize = 16;
 
-/// A key that is made from a passphrase and a salt.
+/// A master key derived from a passphrase and a salt.
 pub struct Passphrase {
     words: SecretString,
-    /// The last that fitted, so that a store has few of them.
+    /// The parameters and salt for new data keys. The last ones that unwrapped a key are reused, so that a store needs
+    /// few derivations.
     wrapping: Mutex<String>,
     made: Arc<Mutex<Vec<(String, Secret)>>>,
 }
@@ -32,17 +33,13 @@ impl fmt::Debug for Passphrase {
 }
 
 impl Passphrase {
-    /// Takes a passphrase.
-    ///
-    /// # Errors
-    ///
-    /// There are no random numbers for its salt.
+    /// Creates the key with a random salt. Fails only if the random number generator does.
     pub fn new(words: SecretString) -> Result<Self, MasterKeyError> {
         let ((log_n, r, p), salt) = (COST, u128::from_be_bytes(random()?));
         Ok(Self { words, wrapping: format!("scrypt-{log_n}-{r}-{p}-{salt:032x}").into(), made: Arc::default() })
     }
 
-    /// The key of one wrapping, `scrypt-COST-BLOCK-PARALLEL-SALT`.
+    /// Derives the key-encryption key for a wrapping of the form `scrypt-LOG_N-R-P-SALT`.
     async fn kek(&self, wrapping: &str) -> Result<Secret, MasterKeyError> {
         let made = self.made.clone();
         let known = || made.lock().unwrap_or_else(PoisonError::into_inner);
@@ -64,7 +61,7 @@ impl Passphrase {
     }
 }
 
-/// What a wrapping says, if it asks for no more than is sensible.
+/// Parses a wrapping into scrypt parameters and a salt. Returns `None` if it is malformed or too expensive.
 fn read(wrapping: &str) -> Option<(Params, [u8; 16])> {
     let mut parts = wrapping.strip_prefix("scrypt-")?.split('-');
     let (log_n, r, p) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);

@@ -12,7 +12,6 @@ const BOLT_MAGIC: [u8; 4] = 0xED0C_DAED_u32.to_le_bytes();
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Format {
     Database,
-    /// Encrypted by Go e2d.
     Sealed,
     Gzip,
     Zlib,

@@ -21,22 +21,22 @@ use std::fmt;
 use std::io::{self, Read};
 use zeroize::Zeroizing;
 
-/// How an encrypted backup begins.
+/// The first bytes of an encrypted backup.
 pub(super) const MARK: &[u8] = b"ENCRYPTED:";
 const KEY_BYTES: usize = 32;
 const TAG_BYTES: usize = 32;
 const CHUNK_BYTES: usize = 128 * 1024;
-/// What SHA-512/256 works on at once.
+/// The block size of SHA-512/256.
 const BLOCK_BYTES: usize = 128;
-/// AES's own.
+/// The block size of AES.
 const CIPHER_BLOCK_BYTES: usize = 16;
 
-/// What backups of the program before are encrypted with. It is wiped when dropped, and not shown.
+/// The key of Go e2d's encrypted backups. It is zeroized on drop and hidden from `Debug`.
 #[derive(Clone)]
 pub struct OldKey(Zeroizing<[u8; KEY_BYTES]>);
 
 impl OldKey {
-    /// The key that follows from an authority's private key, given in DER as its PEM file holds it.
+    /// Derives the key from the CA's private key, given as the DER bytes in its PEM file.
     #[must_use]
     pub fn of_authority(der: &[u8]) -> Self {
         let mut key = Zeroizing::new([0; KEY_BYTES]);
@@ -51,7 +51,8 @@ impl fmt::Debug for OldKey {
     }
 }
 
-/// Decrypts what follows the mark. What `then` was given may be used only after this has returned without an error.
+/// Decrypts the data after the `ENCRYPTED:` header, passing chunks of plaintext to `then`. They must not be used unless
+/// this returns `Ok`.
 pub(super) fn open(
     key: &OldKey,
     source: &mut dyn Read,
@@ -68,7 +69,7 @@ pub(super) fn open(
     let (mut chunk, mut clear) = (vec![0; CHUNK_BYTES], vec![0; CHUNK_BYTES + CIPHER_BLOCK_BYTES]);
     let (mut held, mut found_bytes, mut begins_well) = (0, 0, false);
     loop {
-        // The last 32 bytes are held back: they may be the tag.
+        // Hold back the last 32 bytes, which may be the tag.
         let read = fill(source, &mut chunk[held..]).map_err(OldError::Packed)?;
         let end = held + read;
         let body = end.saturating_sub(TAG_BYTES);
@@ -89,13 +90,14 @@ pub(super) fn open(
     }
     match verify_slices_are_equal(&tag.finish(), &chunk[..TAG_BYTES]) {
         Ok(()) => Ok(()),
-        // Only to say what is wrong.
+        // The magic number only selects the error message: if it decrypted correctly, the key was right.
         Err(_) if begins_well => Err(OldError::Changed),
         Err(_) => Err(OldError::OtherKey),
     }
 }
 
-/// The size that the backup claims to have: a number in groups of seven bits, the lowest first, with its sign in the lowest bit.
+/// Reads the database size from the header. It is a zigzag varint: 7 bits per byte, least significant first, with the
+/// sign in the lowest bit.
 fn size(source: &mut dyn Read) -> Result<u64, OldError> {
     let mut number = 0;
     for shift in (0..u64::BITS).step_by(7) {
@@ -112,7 +114,7 @@ fn size(source: &mut dyn Read) -> Result<u64, OldError> {
     Err(OldError::Packed(io::Error::new(io::ErrorKind::InvalidData, "invalid size header")))
 }
 
-/// HMAC over SHA-512/256, which the library has no name for.
+/// HMAC-SHA-512/256, which `aws_lc_rs` does not provide.
 struct Hmac {
     inner: Context,
     outer: Context,
@@ -151,7 +153,7 @@ mod tests {
         OldKey::of_authority(&[byte])
     }
 
-    /// As the program before did it, without the mark.
+    /// Encrypts as Go e2d does, without the `ENCRYPTED:` header.
     fn seal(plain: &[u8]) -> Vec<u8> {
         let mut sealed = Vec::new();
         let mut size = (plain.len() as u64) << 1;
@@ -161,7 +163,7 @@ mod tests {
         }
         sealed.push(size as u8);
         sealed.extend([9; CIPHER_BLOCK_BYTES]);
-        // To encrypt by counters is to decrypt.
+        // In CTR mode, encryption and decryption are the same operation.
         let cipher = UnboundCipherKey::new(&AES_256, key(1).0.as_slice()).unwrap();
         let context = DecryptionContext::Iv128(FixedLength::from([9; CIPHER_BLOCK_BYTES]));
         let mut out = vec![0; plain.len() + CIPHER_BLOCK_BYTES];
@@ -193,7 +195,7 @@ mod tests {
         }
     }
 
-    /// RFC 4231, test case 2, with SHA-512/256 in the place of SHA-512; the value is Python's `hmac`.
+    /// RFC 4231 test case 2, with SHA-512/256 instead of SHA-512. The expected value is from Python's `hmac`.
     #[test]
     fn the_tag_is_the_usual_one() {
         let mut padded = Zeroizing::new([0; KEY_BYTES]);
@@ -206,7 +208,7 @@ mod tests {
     }
 
     proptest! {
-        /// S15 S22: no byte can be another one, none can be missing, and no size is believed.
+        /// S15 S22: any modified or missing byte is detected, and the size header is not trusted.
         #[test]
         fn what_was_changed_or_cut_does_not_open(at in 0..1000_usize, bit in 0..8) {
             let sealed = seal(&pattern(1000 - 50));

@@ -14,12 +14,12 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
 const POINTER: &str = "etcd.snapshot.LATEST";
-/// The only backup that there is in the older form, and how all others begin.
+/// The key of the single backup that the earliest versions wrote, and the prefix of all later keys.
 const ONLY: &str = "etcd.snapshot";
-/// The largest pointer that is read, in bytes. One has less than 200, and no database is so small.
+/// Maximum size of the pointer object. A real one is under 200 bytes, and every database is larger than this limit.
 const MAX_POINTER_BYTES: usize = 4096;
 
-/// A folder or a bucket with backups of the program before.
+/// A directory or bucket in Go e2d's backup layout.
 #[derive(Clone, Debug)]
 pub struct OldShelf {
     store: Arc<dyn Store>,
@@ -28,9 +28,9 @@ pub struct OldShelf {
 
 #[derive(Clone, Debug)]
 enum Form {
-    /// The pointer is a link in this folder.
+    /// The pointer is a symbolic link in this directory.
     Folder(Utf8PathBuf),
-    /// The pointer is an object, which names others with what their keys begin with in the bucket.
+    /// The pointer is a JSON object, whose path includes this key prefix.
     Bucket(String),
 }
 
@@ -43,68 +43,61 @@ struct Pointer {
     timestamp: String,
 }
 
-/// Why no backup was found. Nothing was changed.
+/// No Go e2d backup could be found.
 #[derive(Debug, thiserror::Error)]
 pub enum FindError {
-    /// The store cannot be asked.
     #[error("cannot look up Go e2d backups")]
     Store(#[from] StoreError),
-    /// There is none.
     #[error("no Go e2d backup in {store}: found neither {POINTER} nor {ONLY}")]
     Nothing {
-        /// Where.
         store: String,
     },
-    /// The pointer names something else than a backup beside it.
     #[error("{store}{POINTER} does not point to a backup in the same location")]
     Pointer {
-        /// Where.
         store: String,
     },
-    /// The pointer names a backup that is not there.
+    /// The pointer refers to a backup that does not exist.
     #[error("{0} does not exist")]
     Missing(String),
 }
 
-/// Why no backup was written for the program before. At worst there is one that no pointer names.
+/// A snapshot could not be exported for Go e2d. A backup that the pointer does not reference may remain.
 #[derive(Debug, thiserror::Error)]
 pub enum PutError {
-    /// The archive cannot be had.
     #[error("cannot extract the snapshot")]
     Fetch(#[from] FetchError),
-    /// The store does not take it.
     #[error("cannot write the backup for Go e2d")]
     Store(#[from] StoreError),
-    /// The link cannot be made.
+    /// The symbolic link could not be created.
     #[error("cannot point {0} at the exported backup")]
     Link(Utf8PathBuf, #[source] io::Error),
 }
 
 impl OldShelf {
-    /// A folder, which must be there when it is used.
+    /// Uses a directory, which must exist by the time of the first call.
     #[must_use]
     pub fn folder(folder: &Utf8Path) -> Self {
         let store = Arc::new(FolderStore::new(folder, Base::MustExist));
         Self { store, form: Form::Folder(folder.to_owned()) }
     }
 
-    /// A bucket. `prefix` is what its keys begin with there.
+    /// Uses a bucket. `prefix` is the store's key prefix within it.
     pub fn bucket(store: Arc<dyn Store>, prefix: impl Into<String>) -> Self {
         Self { store, form: Form::Bucket(prefix.into()) }
     }
 
-    /// What a backup is called in messages.
+    /// Returns a backup's URL, for messages.
     #[must_use]
     pub fn describe(&self, key: &Key) -> String {
         format!("{}{key}", self.store.describe())
     }
 
-    /// Opens a backup.
+    /// Starts downloading a backup.
     pub async fn open(&self, key: &Key) -> Result<Download, FindError> {
         self.store.get_stream(key, Span::ALL).await?.ok_or_else(|| FindError::Missing(self.describe(key)))
     }
 
-    /// Finds the backup that the program before would restore.
+    /// Finds the backup that Go e2d would restore.
     pub async fn newest(&self) -> Result<Key, FindError> {
         if let Form::Folder(folder) = &self.form
             && let Ok(target) = folder.join(POINTER).read_link_utf8()
@@ -116,7 +109,7 @@ impl OldShelf {
                 let pointer = serde_json::from_slice(&pointer.bytes).map(|pointer: Pointer| pointer.path);
                 self.beside(&pointer.unwrap_or_default())
             }
-            // A copy that was made by following the link.
+            // The directory was copied with links dereferenced, so the pointer is the backup itself.
             Err(StoreError::TooLarge { .. }) => Ok(Key::known(POINTER)),
             Err(error) => Err(error.into()),
             Ok(None) => {
@@ -127,14 +120,17 @@ impl OldShelf {
         }
     }
 
-    /// Whatever folder a pointer names, its backup lies beside it: both may have been copied.
+    /// Converts a pointer's path to a key. The directory part is ignored, because the pointer and the backup may have
+    /// been copied elsewhere together.
     fn beside(&self, path: &str) -> Result<Key, FindError> {
         let name = path.rsplit('/').next().filter(|name| name.starts_with(ONLY) && *name != POINTER);
         name.and_then(|name| Key::new(name).ok()).ok_or_else(|| FindError::Pointer { store: self.store.describe() })
     }
 
-    /// Writes an archive so that the program before restores it: the database as it is, which that takes whatever it is told of
-    /// encryption, and then the pointer. The database goes through a file without a name in `scratch`.
+    /// Exports a snapshot so that Go e2d restores it.
+    ///
+    /// Writes the plain database, which Go e2d accepts regardless of its encryption setting, and then the pointer. The
+    /// database passes through a temporary file in `scratch`.
     pub async fn put(
         &self,
         (from, keys): (&dyn Store, &Keys),

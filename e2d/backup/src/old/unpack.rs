@@ -17,7 +17,7 @@ use std::io::{self, BufReader, Read, Seek as _, Write as _};
 use zip::ZipArchive;
 use zip::result::ZipError;
 
-/// The most layers of compression and archives.
+/// Maximum nesting of compression and archive formats.
 const MAX_DEPTH: usize = 8;
 /// Twice what `xz -9` needs.
 const XZ_MEMORY_KIB: u32 = 130 * 1024;
@@ -25,7 +25,7 @@ const TAR_HEADER_BYTES: usize = 1024 * 1024;
 const CHUNK_BYTES: usize = 128 * 1024;
 const DIGEST_BYTES: u64 = 32;
 
-/// Writes the database into a file without a name, and opens it.
+/// Extracts the database into a temporary file, and validates it.
 pub(super) fn unpack(mut source: impl Read, key: Option<&OldKey>, folder: &Utf8Path) -> Result<OldBackup, OldError> {
     let failed = scratch_error(folder);
     let mut unnamed = Unnamed::new(folder).map_err(failed)?;
@@ -40,8 +40,8 @@ pub(super) fn unpack(mut source: impl Read, key: Option<&OldKey>, folder: &Utf8P
     Ok(OldBackup { unnamed, facts })
 }
 
-/// Takes the digest off that `etcdctl` ends a snapshot with, and returns whether it was the right one. etcd's own mark for it is a
-/// size of 32 above a multiple of 512.
+/// Strips the SHA-256 trailer of an `etcdctl` snapshot, if there is one. Returns `false` if the trailer or the file
+/// size is wrong. Like etcd, this detects the trailer by a size of 32 modulo 512.
 fn drop_digest(file: &mut File) -> io::Result<bool> {
     let size_bytes = file.metadata()?.len();
     if size_bytes % 512 != DIGEST_BYTES {
@@ -125,7 +125,7 @@ impl Search<'_> {
         Ok(())
     }
 
-    /// Goes through a file, because Go's `archive/zip` writes an entry's size only after its data.
+    /// Spools to a file, because Go's `archive/zip` writes an entry's size only after its data.
     fn zip(&mut self, source: &mut dyn Read, depth: usize) -> Result<(), OldError> {
         self.missing = OldError::NoDatabase;
         let failed = |error| match error {

@@ -55,7 +55,7 @@ impl Pruner {
         let mut cursors = self.cursors.clone();
         let found = find_from(&**store, contents, lineage, now, rules, &mut cursors).await?;
         delete(store, &found, lineage).await?;
-        // Only now: after a failure, the next run has to find the same deltas.
+        // Advance the cursors only on success: after a failure, the next run has to find the same deltas.
         self.cursors = cursors;
         Ok(found)
     }

@@ -3,27 +3,27 @@
 use super::SegmentName;
 use e2d_core::id::Revision;
 
-/// Segments that lead on from a revision without a gap.
+/// A gapless sequence of deltas that starts at a revision.
 ///
-/// Two writers may have written at one time, when leadership went over, and one of them in portions that begin or end elsewhere. All of them
-/// hold the same changes, so that any way through is as good as any other; this is the one with the fewest segments.
+/// During a leadership change, two writers may upload overlapping deltas with different boundaries. They hold the same
+/// changes, so any path through them is equivalent. A chain uses the fewest deltas.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chain {
-    /// The segments, in order. Each begins at or before the end of the one before.
+    /// The deltas, in order. Each starts at or before the end of the previous one.
     pub segments: Vec<SegmentName>,
-    /// The last revision that they lead to; where there are none, the one from which they should lead.
+    /// The last revision covered, or the starting revision if there are no deltas.
     pub reaches: Revision,
 }
 
 impl Chain {
-    /// Finds the way from a revision, through segments in any order, to the one that is wanted or as far as it goes.
+    /// Finds a chain from `from` to `wanted`, or up to the first gap. `names` may be in any order.
     #[must_use]
     pub fn find(mut names: Vec<SegmentName>, from: Revision, wanted: Revision) -> Self {
         names.sort_unstable_by_key(|name| name.follows);
         let mut chain = Self { segments: Vec::new(), reaches: from };
         let mut names = names.into_iter().peekable();
         while chain.reaches < wanted {
-            // Of those that can go on from here, the one that leads furthest.
+            // Among the deltas that connect, pick the one that reaches furthest.
             let mut best: Option<SegmentName> = None;
             while let Some(name) = names.next_if(|name| name.follows <= chain.reaches) {
                 best = best.filter(|best| best.last >= name.last).or(Some(name));
@@ -62,7 +62,7 @@ mod tests {
     }
 
     proptest! {
-        /// Whatever lies there: each revision up to the end is in some segment of the way, and the next one in none that it could take.
+        /// For any set of deltas, the chain covers every revision up to the first one that no delta has.
         #[test]
         fn it_goes_as_far_as_there_is_no_gap(
             names in prop::collection::vec((0_i64..40, 1_i64..8).prop_map(|(follows, more)| (follows, follows + more)), 0..30),

@@ -13,68 +13,56 @@ use e2d_core::id::{Digest, Revision};
 use serde::{Deserialize, Serialize};
 use std::io::{self, Read, Write as _};
 
-/// zstd's fastest, with a window of 512 KiB.
+/// The fastest zstd level, which has a 512 KiB window.
 const LEVEL: i32 = 1;
-/// The largest window that a reader has memory for: 8 MiB, which RFC 8878 recommends (3.1.1.1.2).
+/// Base-2 logarithm of the largest zstd window accepted: 8 MiB, as RFC 8878 recommends (3.1.1.1.2).
 const MAX_WINDOW_LOG: u32 = 23;
 
-/// The first line.
+/// The JSON header on a delta's first line.
 #[derive(Serialize, Deserialize)]
 struct Label {
     format: u32,
-    /// The object's key: content under another name is another segment's.
+    /// The object's own key, which detects content copied from another delta.
     name: String,
     joint: Digest,
     leases: Vec<Lease>,
-    /// All that follows the line.
+    /// The size and checksum of everything after the header.
     records: Extent,
 }
 
-/// Why a segment cannot be used. Nothing was changed.
 #[derive(Debug, thiserror::Error)]
 pub enum SegmentError {
-    /// The store does not say which there are.
     #[error("cannot list deltas")]
     List(#[source] StoreError),
-    /// The store did not give it.
     #[error("cannot download delta {segment}")]
     Store {
-        /// Which.
         segment: SegmentName,
-        /// What the store said.
         source: StoreError,
     },
-    /// Its key cannot be had.
+    /// The writer's data key is unavailable.
     #[error("cannot decrypt delta {segment}")]
     Key {
-        /// Which.
         segment: SegmentName,
-        /// Why.
         source: KeyError,
     },
-    /// It was listed, and is not there.
+    /// The delta was deleted after it was listed.
     #[error("delta {0} no longer exists")]
     Gone(SegmentName),
-    /// It is not what was written.
     #[error("delta {segment} is corrupt: {what}")]
     Damaged {
-        /// Which.
         segment: SegmentName,
-        /// What is wrong, for people.
         what: String,
     },
-    /// It goes on with another history than the one before it.
+    /// The delta continues a different history than the preceding snapshot or delta.
     #[error("delta {segment} does not continue from revision {at}: the cluster's history diverged there")]
     Parted {
-        /// Which.
         segment: SegmentName,
-        /// Where they should meet.
+        /// The revision at which the digests differ.
         at: Revision,
     },
 }
 
 impl SegmentError {
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -85,13 +73,14 @@ impl SegmentError {
         }
     }
 
-    /// Whether the segment is of no use, which trying again will not change.
+    /// Returns whether the delta is corrupt or has diverged, so that a retry cannot help.
     #[must_use]
     pub fn is_damage(&self) -> bool {
         matches!(self, Self::Damaged { .. } | Self::Parted { .. })
     }
 
-    /// Whether the segment stays closed to us: it is of no use, or none of our keys fits.
+    /// Returns whether the delta is permanently unusable: it is corrupt, has diverged, or cannot be decrypted with the
+    /// configured keys.
     #[must_use]
     pub fn is_closed(&self) -> bool {
         let is_unfit =
@@ -99,8 +88,8 @@ impl SegmentError {
         self.is_damage() || matches!(self, Self::Key { source, .. } if is_unfit(source))
     }
 
-    /// Whether this says that a segment is of no use: the same one, or another that the same key opens. A store that says nothing, or lets nobody in, is no
-    /// matter of single segments.
+    /// Returns whether this error shows that `name` is unusable: it is the delta that failed, or shares the data key
+    /// that failed. An unreachable store or denied access rules out no delta.
     pub(super) fn rules_out(&self, name: &SegmentName) -> bool {
         let is_of_one = |source: &StoreError| source.is_of_the_object() && !matches!(source, StoreError::Denied { .. });
         match self {
@@ -120,27 +109,27 @@ impl SegmentError {
     }
 }
 
-/// Reads a segment. `key` is the data key of its writer.
+/// Downloads and decodes a delta. `key` is its writer's data key.
 ///
-/// Takes as much memory as it holds, at most [`MAX_BYTES`], and its object.
+/// Needs memory for the stored object and for its records, which are at most [`MAX_BYTES`].
 pub async fn read(store: &dyn Store, key: Option<&DataKey>, name: SegmentName) -> Result<Segment, SegmentError> {
     let stored = stored(store, name).await?;
     decode(&stored, &name, key).map_err(|what| SegmentError::Damaged { segment: name, what })
 }
 
-/// Reads a segment as it lies in the store.
+/// Downloads a delta without decoding it.
 pub(super) async fn stored(store: &dyn Store, name: SegmentName) -> Result<Vec<u8>, SegmentError> {
     let found = store.get(&name.key(), MAX_BYTES).await;
     let found = found.map_err(|source| SegmentError::Store { segment: name, source })?;
     found.map(|object| object.bytes).ok_or(SegmentError::Gone(name))
 }
 
-/// What only the object of this name is encrypted with.
+/// Returns the key derivation label that gives each delta its own frame key.
 fn label(name: &SegmentName) -> Vec<u8> {
     format!("e2d segment frames 1 {}", name.key()).into_bytes()
 }
 
-/// Makes the object. What could not be read again is refused.
+/// Encodes a delta for storage. Rejects an incomplete one, which could not be decoded.
 pub(super) fn encode(segment: &Segment, name: &SegmentName, key: Option<&DataKey>) -> io::Result<Vec<u8>> {
     if is_whole(segment, name) { pack(segment, name, key) } else { Err(io::ErrorKind::InvalidData.into()) }
 }
@@ -173,7 +162,7 @@ fn pack(segment: &Segment, name: &SegmentName, key: Option<&DataKey>) -> io::Res
     sealer.finish()
 }
 
-/// Unpacks a segment that was read, or says what is wrong with it.
+/// Decodes and validates a stored delta. The error describes the corruption.
 pub(super) fn decode(stored: &[u8], name: &SegmentName, key: Option<&DataKey>) -> Result<Segment, String> {
     let text = |error: io::Error| error.to_string();
     let plain = match key {
@@ -205,7 +194,7 @@ pub(super) fn decode(stored: &[u8], name: &SegmentName, key: Option<&DataKey>) -
 
 fn unpack(stored: impl Read) -> io::Result<Vec<u8>> {
     let mut plain = Vec::new();
-    // The label may be large too, when many leases are new.
+    // Allow for a large header, which lists the leases.
     let limit = 2 * MAX_BYTES as u64;
     let mut packed = zstd::Decoder::new(stored)?;
     packed.window_log_max(MAX_WINDOW_LOG)?;
@@ -226,7 +215,7 @@ fn parse(mut bytes: &[u8]) -> Option<Vec<Record>> {
     Some(records)
 }
 
-/// Whether each revision and each change from the first to the last is there, in order.
+/// Returns whether the delta has every revision and sub-revision of its range, in order.
 fn is_whole(segment: &Segment, name: &SegmentName) -> bool {
     let mut before = Position { revision: segment.follows, change: i64::MAX };
     let follows_on = |record: &Record| {
@@ -262,7 +251,7 @@ mod tests {
         for key in [None, Some(DataKey::random().unwrap())] {
             let stored = encode(&segment, &name, key.as_ref()).unwrap();
             assert_eq!(decode(&stored, &name, key.as_ref()).unwrap(), segment);
-            // Under another name it is nothing, and with no byte of it changed or cut off.
+            // Decoding fails under another name, and if any byte is modified or cut off.
             let other = SegmentName { writer: Nonce(2), ..name };
             assert!(decode(&stored, &other, key.as_ref()).is_err());
             for at in 0..stored.len() {
@@ -274,7 +263,7 @@ mod tests {
         }
     }
 
-    /// What comes from a store says itself how much memory it takes to read it.
+    /// The window size comes from untrusted data, and determines the decoder's memory use.
     #[test]
     fn a_large_window_is_refused() {
         for (window_log, is_read) in [(MAX_WINDOW_LOG, true), (MAX_WINDOW_LOG + 1, false)] {
@@ -286,7 +275,7 @@ mod tests {
         }
     }
 
-    /// S19: one key seals many segments, and would give them away to each other if it sealed two of them alike.
+    /// S19: one data key encrypts many deltas, and reusing a keystream would expose their content.
     #[test]
     fn no_two_are_sealed_alike() {
         let (name, segment) = segment(&[(5, 0)]);
@@ -296,7 +285,7 @@ mod tests {
     }
 
     trait ErrOr {
-        /// zstd's header has bits that mean nothing.
+        /// Also accepts an unchanged delta, because the zstd header has unused bits.
         fn is_err_or(&self, good: &Segment) -> bool;
     }
 
@@ -306,7 +295,7 @@ mod tests {
         }
     }
 
-    /// S15: what lacks a change in the middle is no segment, whoever wrote it.
+    /// S15: a delta with a missing change is rejected by both the writer and the reader.
     #[test]
     fn a_change_that_is_missing_is_noticed() {
         for places in

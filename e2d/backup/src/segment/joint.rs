@@ -8,59 +8,59 @@ use crate::summed::Summed;
 use e2d_core::id::{Digest, Revision};
 use std::io::{self, Write as _};
 
-/// Sums up what the newest revision that it was shown has put.
+/// A digest of the puts of the latest revision added to it.
 ///
-/// Where the history of a cluster ever went back and on another way, under the same numbers, the sums of the revision at which pieces of both would be
-/// put together differ. Deletions do not count: a compaction at this very revision drops them, and keeps what was put (etcd
-/// `mvcc/key_index.go`, `compact`).
+/// If a cluster's history was rolled back and then diverged, reusing revision numbers, the two histories have different
+/// digests where they would be spliced. Deletes are excluded, because a compaction at that exact revision drops them
+/// and keeps the puts (etcd `mvcc/key_index.go`, `compact`).
 pub struct Joint {
     revision: Revision,
     sum: Summed<io::Sink>,
 }
 
 impl Joint {
-    /// Before any record: the sum of a revision that put nothing.
+    /// Starts the digest of a revision, with no puts yet.
     #[must_use]
     pub fn at(revision: Revision) -> Self {
         Self { revision, sum: Summed::new(io::sink()) }
     }
 
-    /// The newest revision.
+    /// Returns the revision that the digest covers.
     #[must_use]
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// Shows the next record.
+    /// Adds the next record. A record of another revision restarts the digest.
     pub fn note(&mut self, record: &Record) {
         if record.position.revision != self.revision {
             *self = Self::at(record.position.revision);
         }
-        // The marker of a raised revision is no change of any key, and no watch shows it.
+        // Skip a revision bump marker, which changes no key and never appears in a watch.
         if !record.deletion && !record.value.is_empty() {
-            // A sink takes everything.
+            // Writing to a sink cannot fail.
             let _ = self.sum.write_all(&(record.value.len() as u64).to_be_bytes());
             let _ = self.sum.write_all(&record.value);
         }
     }
 
-    /// The sum.
     #[must_use]
     pub fn digest(&self) -> Digest {
         self.sum.so_far().sha256
     }
 }
 
-/// Where the record of a stream ends.
+/// The end of a stream's delta chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct End {
-    /// The last revision.
+    /// The last backed-up revision.
     pub revision: Revision,
-    /// What that put; `None` where an archive is all there is.
+    /// The digest of that revision's puts. `None` if only a snapshot has the revision.
     pub joint: Option<Digest>,
 }
 
-/// Finds the end of a record that is known to lead to a revision, and may have got further since. Whoever goes on with it must have the same there.
+/// Finds the end of a chain that reaches at least `known`. A writer that continues the chain must have the same digest
+/// at that revision.
 pub async fn end(store: &dyn Store, keys: &Keys, stream: Stream, known: Revision) -> Result<End, SegmentError> {
     let before = Revision(known.0.saturating_sub(1));
     let names = usable(store, keys, stream, before).await.map_err(SegmentError::List)?;
@@ -74,7 +74,7 @@ pub async fn end(store: &dyn Store, keys: &Keys, stream: Stream, known: Revision
     Ok(End { revision, joint })
 }
 
-/// What the last revision of a stored segment put.
+/// Downloads a delta and returns the digest of its last revision.
 async fn joint_of(store: &dyn Store, keys: &Keys, name: SegmentName) -> Result<Digest, SegmentError> {
     let place = name.stream.key_place(name.writer);
     let key = if name.encrypted {

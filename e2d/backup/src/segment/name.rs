@@ -11,36 +11,33 @@ use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::fmt;
 
-/// The folder of the data keys that segments are encrypted with.
+/// The key prefix of the delta writers' data keys.
 const KEYS: &str = "keys/";
 const DIGITS: usize = 20;
 const SECONDS_DIGITS: usize = 12;
 const CLEAR: &str = ".zst";
 const ENCRYPTED: &str = ".zst.enc";
 
-/// Whose changes they are: those of one etcd cluster.
+/// Identifies the deltas of one etcd cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Stream {
-    /// The epoch of the cluster.
     pub epoch: Epoch,
-    /// Its id, which no other epoch's cluster has, and no other lineage's.
+    /// etcd's cluster ID, which is unique across epochs and lineages.
     pub cluster: ClusterId,
 }
 
-/// What a segment is called.
+/// A delta's name, which encodes its revision range and determines its object key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SegmentName {
-    /// Whose changes it holds.
     pub stream: Stream,
-    /// The last revision in it.
+    /// The delta's last revision.
     pub last: Revision,
-    /// The revision before its first.
+    /// The revision just before the delta's first.
     pub follows: Revision,
-    /// When its last change was known, in whole seconds since 1970, rounded up, by the writer's clock.
+    /// When the writer saw the last change, in Unix seconds on its own clock, rounded up.
     pub written_at: i64,
-    /// Who wrote it: fresh for each writer.
+    /// Identifies the writer. Each has a fresh nonce.
     pub writer: Nonce,
-    /// Whether it is encrypted.
     pub encrypted: bool,
 }
 
@@ -49,7 +46,7 @@ impl Stream {
         format!("{root}{:0DIGITS$}/{}/", self.epoch.0, self.cluster)
     }
 
-    /// Where the data key of a writer lies.
+    /// Returns the location of a writer's data key.
     pub(super) fn key_place(self, writer: Nonce) -> KeyPlace {
         KeyPlace::new(Key::known(format!("{}{writer}.key", self.folder(KEYS))), self.epoch)
     }
@@ -60,13 +57,13 @@ impl Stream {
 }
 
 impl SegmentName {
-    /// The key of its object.
+    /// Returns the delta's object key.
     #[must_use]
     pub fn key(&self) -> Key {
         Key::known(format!("{self}{}", if self.encrypted { ENCRYPTED } else { CLEAR }))
     }
 
-    /// Reads a key back; `None` if it is not one that [`Self::key`] makes.
+    /// Parses an object key. Returns `None` unless [`Self::key`] could have produced it.
     #[must_use]
     pub fn parse(key: &Key) -> Option<Self> {
         let text = key.as_str().strip_prefix(FOLDER)?;
@@ -85,11 +82,11 @@ impl SegmentName {
             writer: parts.next()?.parse().ok()?,
             encrypted,
         };
-        // Whatever else is behind it, or an upper-case digit, makes another key.
+        // Reject non-canonical keys, such as those with extra fields or upper-case hex digits.
         (name.last > name.follows && name.key() == *key).then_some(name)
     }
 
-    /// The same, as an instant.
+    /// Returns `written_at` as a timestamp.
     #[must_use]
     pub fn instant(&self) -> Timestamp {
         Timestamp::from_second(self.written_at).unwrap_or(Timestamp::MAX)
@@ -108,14 +105,14 @@ impl fmt::Display for SegmentName {
     }
 }
 
-/// Lists the segments of a stream that lead beyond a revision, in the order of their last revisions.
+/// Lists a stream's deltas that extend past a revision, sorted by last revision.
 pub async fn list(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Vec<SegmentName>, StoreError> {
     Ok(sized(store, stream, beyond).await?.into_iter().map(|(name, _)| name).collect())
 }
 
 async fn sized(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Vec<(SegmentName, u64)>, StoreError> {
     let folder = stream.folder(FOLDER);
-    // Behind all names that begin with this revision.
+    // `~` sorts after every key that starts with this revision.
     let after = Key::known(format!("{folder}{:0DIGITS$}~", beyond.0));
     let mut found = Vec::new();
     let with_size = |entry: Entry| Some((SegmentName::parse(&entry.key)?, entry.size_bytes));
@@ -123,7 +120,10 @@ async fn sized(store: &dyn Store, stream: Stream, beyond: Revision) -> Result<Ve
     Ok(found)
 }
 
-/// The same, without those that count for nothing: whoever encrypts takes none that anybody could have written. Each comes with the size of its object.
+/// Lists a stream's usable deltas that extend past a revision, with their object sizes.
+///
+/// If encryption is on, unencrypted deltas are omitted, because anyone with access to the store could have written
+/// them.
 pub async fn usable(
     store: &dyn Store,
     keys: &Keys,
@@ -134,14 +134,14 @@ pub async fn usable(
     Ok(found.filter(|(name, _)| name.encrypted || !keys.encrypts()).collect())
 }
 
-/// Lists all segments of everybody.
+/// Lists the deltas of all streams.
 pub async fn all_segments(store: &dyn Store) -> Result<Vec<SegmentName>, StoreError> {
     let mut found = Vec::new();
     each(store, FOLDER, None, |entry| found.extend(SegmentName::parse(&entry.key))).await?;
     Ok(found)
 }
 
-/// Lists where the data keys of all segments lie, and whose they are.
+/// Lists the data keys of all delta writers, each with its stream.
 pub async fn key_places(store: &dyn Store) -> Result<Vec<(Stream, KeyPlace)>, StoreError> {
     let mut found = Vec::new();
     each(store, KEYS, None, |entry| {
@@ -193,7 +193,7 @@ mod tests {
     }
 
     proptest! {
-        /// A list behind a revision begins with the first segment that leads beyond it.
+        /// A listing that starts after a revision therefore begins with the first delta that extends past it.
         #[test]
         fn the_order_of_keys_is_the_order_of_last_revisions(a in 1..i64::MAX, b in 1..i64::MAX, encrypted: bool) {
             let (first, second) = (name(a, a - 1, encrypted), name(b, b - 1, encrypted));

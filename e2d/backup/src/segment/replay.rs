@@ -19,53 +19,49 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
 
-/// How many segments are read at once.
+/// Maximum number of concurrent delta downloads.
 pub(super) const AT_ONCE: usize = 16;
-/// How many bytes they have together, as they lie in the store; a larger one is read alone. As many wait unpacked to be added, or again a single one, while the
-/// next is unpacked.
+/// Maximum total stored size of concurrent downloads. The same limit applies to decoded deltas that wait to be applied
+/// while the next is decoded. In both cases, a larger delta is handled alone.
 const AT_ONCE_BYTES: u32 = 32 * 1024 * 1024;
 const KEYSPACE: &[u8] = b"key";
 const LEASES: &[u8] = b"lease";
 
-/// Why the changes were not added. The file is of no use any more.
+/// Deltas could not be applied. The caller must discard the database file.
 #[derive(Debug, thiserror::Error)]
 pub enum ReplayError {
-    /// The segments cannot be listed or read now.
+    /// The deltas cannot currently be listed or read.
     #[error(transparent)]
     Segment(#[from] SegmentError),
-    /// There is no way to the revision that is wanted.
+    /// No chain of deltas reaches the target revision.
     #[error(
         "deltas cover revisions {from} to {reaches}, but not {wanted}; run `e2d restore --revision \
          {reaches}` to restore the latest reachable revision"
     )]
     Gap {
-        /// What the archive holds.
+        /// The snapshot's revision.
         from: Revision,
-        /// How far they lead.
+        /// The last reachable revision.
         reaches: Revision,
-        /// What was wanted.
+        /// The target revision.
         wanted: Revision,
-        /// What is wrong with the segment that would have led on, if there is one.
+        /// The error of the delta that would have continued the chain, if there is one.
         source: Option<SegmentError>,
     },
-    /// The database cannot be read or written.
     #[error("cannot apply deltas to database {path}")]
     Database {
-        /// The file.
         path: Utf8PathBuf,
-        /// What is wrong.
         source: DatabaseError,
     },
 }
 
 impl ReplayError {
-    /// Whether the changes themselves are of no use, which trying again will not change.
+    /// Returns whether a delta is corrupt or has diverged, so that a retry cannot help.
     #[must_use]
     pub fn is_damage(&self) -> bool {
         matches!(self, Self::Gap { source: Some(unfit), .. } if unfit.is_damage())
     }
 
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -76,10 +72,13 @@ impl ReplayError {
     }
 }
 
-/// Adds what a stream has changed, up to a revision, to a database file without a digest at its end. Returns the revision that it then holds, which is
-/// the wanted one, or its own if that was beyond it. What was added is counted in `added_bytes`.
+/// Applies a stream's deltas, up to revision `wanted`, to a database file without a SHA-256 trailer.
 ///
-/// A segment that cannot be used is left out, and another way is taken from where the database stands: another writer may have stored the same changes.
+/// Returns the resulting revision: `wanted`, or the database's own if that is higher. `added_bytes` counts the
+/// progress.
+///
+/// An unusable delta is skipped and another chain is tried from the current revision, because another writer may have
+/// stored the same changes.
 pub async fn replay(
     store: &Arc<dyn Store>,
     keys: &Keys,
@@ -128,15 +127,15 @@ pub(super) async fn in_thread<T: Send + 'static>(
     tokio::task::spawn_blocking(work).await.unwrap_or_else(lost)
 }
 
-/// A segment on its way to the database.
+/// A decoded delta that is waiting to be applied.
 pub(super) struct Unpacked {
     name: SegmentName,
     pub(super) segment: Segment,
-    /// What it takes of the memory for all of them, until it is added.
+    /// The delta's share of the memory budget, released once it is applied.
     room: OwnedSemaphorePermit,
 }
 
-/// Up to where segments of these sizes are read ahead while one of them is waited for.
+/// Returns the exclusive end of the range of deltas to prefetch while waiting for the one at index `next`.
 fn ahead(segments: &[(SegmentName, u64)], next: usize) -> usize {
     let mut bytes = 0_u64;
     let fits = |(_, size_bytes): &&(SegmentName, u64)| {
@@ -146,7 +145,8 @@ fn ahead(segments: &[(SegmentName, u64)], next: usize) -> usize {
     next + segments[next..].iter().take(AT_ONCE).take_while(fits).count().max(1)
 }
 
-/// Whether it may be had a moment later. Where a disk does not give back what was written, there may be another way.
+/// Decides whether to retry a download. An error specific to the object, such as a disk read error, is not retried,
+/// because another chain may bypass that delta.
 fn passes(error: &SegmentError) -> Disposition {
     match error {
         SegmentError::Store { source, .. } if source.is_of_the_object() => Disposition::Fatal,
@@ -154,7 +154,8 @@ fn passes(error: &SegmentError) -> Disposition {
     }
 }
 
-/// Reads segments, some at once, and hands them over in their order, until one cannot be had. Ends early when nobody takes them.
+/// Downloads deltas concurrently, and sends them decoded and in order until one fails. Returns `Ok` early if the
+/// receiver is dropped.
 pub(super) async fn fetch(
     store: &Arc<dyn Store>,
     keys: &Keys,
@@ -210,12 +211,12 @@ pub(super) async fn fetch(
     Ok(())
 }
 
-/// A database to which changes are added.
+/// A database that deltas are being applied to.
 struct Replay {
     file: Extension<File>,
     keyspace: Tail,
     leases: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// Where it stands.
+    /// The database's current revision and its digest.
     joint: Joint,
     until: Revision,
 }
@@ -234,7 +235,7 @@ impl Replay {
         Ok(Self { file, keyspace, leases: BTreeMap::new(), joint, until })
     }
 
-    /// Adds segments for as long as they come and fit. Returns why one does not.
+    /// Applies deltas until the channel closes or one diverges from the database. Returns that delta's error.
     fn add_all(
         mut self,
         mut segments: mpsc::Receiver<Unpacked>,
@@ -250,7 +251,7 @@ impl Replay {
         Ok((self, None))
     }
 
-    /// Makes all that was added count.
+    /// Commits the applied records and leases.
     fn finish(mut self) -> Result<(), DatabaseError> {
         self.file.attach(KEYSPACE, self.keyspace)?;
         self.file.merge(LEASES, &self.leases)?;
@@ -258,7 +259,7 @@ impl Replay {
         Ok(())
     }
 
-    /// Whether a segment tells the same of the revision at which the database stands.
+    /// Returns whether a delta has the same digest as the database for the database's current revision.
     fn goes_on(&self, segment: &Segment) -> bool {
         let at = self.joint.revision();
         if segment.follows == at {
@@ -276,7 +277,7 @@ impl Replay {
             self.joint.note(record);
             self.file.push(&mut self.keyspace, &record.key(), &record.value)?;
         }
-        // One that nothing is bound to any more runs out by itself.
+        // A lease that no longer has keys simply expires after the restore.
         self.leases.extend(segment.leases.iter().map(Lease::entry));
         Ok(())
     }
@@ -296,7 +297,7 @@ mod tests {
     }
 
     proptest! {
-        /// However large segments are, a restore has so many bytes of them in memory, or a single one. What is small is read by the dozen.
+        /// Prefetched deltas stay within the byte limit, unless there is only one.
         #[test]
         fn what_is_read_ahead_is_bounded(
             sizes in prop::collection::vec(prop_oneof![0..2_u64 << 20, 0..200_u64 << 20, Just(u64::MAX)], 1..60),

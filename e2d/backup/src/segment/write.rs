@@ -8,7 +8,7 @@ use e2d_core::id::Nonce;
 use jiff::Timestamp;
 use std::sync::Arc;
 
-/// Who writes the segments of a stream, for as long as it goes on without a break.
+/// Uploads the deltas of one stream, for one uninterrupted sequence of revisions.
 pub struct Writer {
     store: Arc<dyn Store>,
     stream: Stream,
@@ -16,31 +16,29 @@ pub struct Writer {
     key: Option<Arc<DataKey>>,
 }
 
-/// A segment as it is to lie in the store. Whoever tries again writes the same bytes: others under this name would be sealed by the same numbers, and the store
-/// would refuse them.
+/// An encoded delta, ready for upload.
+///
+/// A retry must upload these same bytes. Different content under the same name would reuse the encryption key and
+/// nonces, and the store would reject it.
 pub struct Packed {
     name: SegmentName,
     bytes: Vec<u8>,
 }
 
-/// Why a segment was not written. It may be there all the same; then it is whole.
+/// A delta upload failed. The object may exist anyway, and is then complete.
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
-    /// The store did not take it.
     #[error("cannot upload delta {segment}")]
     Store {
-        /// Which.
         segment: SegmentName,
-        /// What the store said.
         source: StoreError,
     },
-    /// It holds nothing, more than a segment may, or not every change from the first to the last.
+    /// The delta is empty, too large, or lacks a change within its range.
     #[error("invalid delta {0}: empty, too large or incomplete")]
     Unfit(SegmentName),
 }
 
 impl WriteError {
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -51,13 +49,13 @@ impl WriteError {
 }
 
 impl Writer {
-    /// A writer with a data key of its own, if segments are to be encrypted. `nonce` must be fresh.
+    /// Creates a writer, with its own data key if encryption is on. `nonce` must be fresh.
     pub async fn new(store: Arc<dyn Store>, keys: &Keys, stream: Stream, nonce: Nonce) -> Result<Self, KeyError> {
         let key = keys.make(&*store, stream.key_place(nonce)).await?.map(Arc::new);
         Ok(Self { store, stream, nonce, key })
     }
 
-    /// Makes a segment, whose last change was known at an instant, ready for the store.
+    /// Encodes a delta for upload. `known_at` is when its last change was seen.
     pub async fn pack(&self, segment: Segment, known_at: Timestamp) -> Result<Packed, WriteError> {
         let name = SegmentName {
             stream: self.stream,
@@ -76,7 +74,7 @@ impl Writer {
         Ok(Packed { name, bytes })
     }
 
-    /// Writes it, or finds that an earlier try did.
+    /// Uploads a delta. Also succeeds if an earlier attempt already stored it.
     pub async fn put(&self, Packed { name, bytes }: &Packed) -> Result<SegmentName, WriteError> {
         let put = put_once(&*self.store, &name.key(), bytes).await;
         put.map_err(|source| WriteError::Store { segment: *name, source }).map(|()| *name)

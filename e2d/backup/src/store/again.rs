@@ -4,11 +4,10 @@ use super::Disposition;
 use std::fmt;
 use std::time::Duration;
 
-/// How often one thing is tried.
 const ATTEMPTS: u32 = 5;
 
-/// Tries something up to five times, for as long as its errors say [`Disposition::Retry`]: with a second between the first two tries, and one more each
-/// time. Returns the last error.
+/// Makes up to five attempts, while the error's disposition is [`Disposition::Retry`]. The backoff starts at one second
+/// and grows by a second each time. Returns the last error.
 pub async fn again<T, E: fmt::Display, F: Future<Output = Result<T, E>>>(
     disposition: impl Fn(&E) -> Disposition,
     attempt: impl Fn() -> F,

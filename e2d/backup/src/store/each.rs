@@ -2,7 +2,7 @@
 
 use super::{Entry, Key, LIST_LIMIT, Page, Prefix, Store, StoreError};
 
-/// Goes through all objects whose keys begin like this, from the first one behind `after`.
+/// Calls `then` for every object with a key prefix, starting after `after`.
 pub(crate) async fn each(
     store: &dyn Store,
     prefix: &str,

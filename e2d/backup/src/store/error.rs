@@ -4,94 +4,77 @@ use rustix::io::Errno;
 use std::error::Error;
 use std::io;
 
-/// Why a store did not do what it was asked.
+/// A backup store request failed.
 ///
-/// A missing object is not among these: see [`crate::store`]. Each `object` is the store's description
-/// followed by the key, for example `file:///backup/lineage`.
+/// A missing object is not an error: see [`crate::store`]. Each `object` is the store's URL followed by the key, for
+/// example `file:///backup/lineage`.
 #[derive(Debug, thiserror::Error)]
 pub enum StoreError {
-    /// The write's condition did not hold. Nothing was written.
+    /// The precondition did not hold. Nothing was written.
     #[error("{object}: conditional write failed its precondition")]
     Conflict {
-        /// What was to be written.
         object: String,
     },
-    /// The reply to a write was lost. It may or may not have taken place, and may still do so.
+    /// The reply to a write was lost. The write may have taken effect, or may still do so.
     #[error("{object}: write may or may not have succeeded")]
     Ambiguous {
-        /// What was to be written.
         object: String,
-        /// How the reply was lost.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// The store cannot be reached now. Nothing was learned, nothing was written.
+    /// The store is temporarily unreachable. Nothing was read or written.
     #[error("{object}: backup store is unreachable")]
     Unreachable {
-        /// What was asked for.
         object: String,
-        /// What stood in the way.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// The store was reached and does not let us. Nothing was learned, nothing was written.
+    /// The store denied access. Nothing was read or written.
     #[error("{object}: access denied")]
     Denied {
-        /// What was asked for.
         object: String,
-        /// How the store said so.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// The store is not what it should be, for example a file where a folder belongs. Nothing was
-    /// learned, nothing was written.
+    /// The store has unexpected content, such as a file in place of a directory. Nothing was read or written.
     #[error("{object}: unexpected response or content from the backup store")]
     Malformed {
-        /// What was asked for.
         object: String,
-        /// What was found instead.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// The store has no space left for this, or none but what others need. Nothing was written.
+    /// The store is full, or only its disk reserve is left. Nothing was written.
     #[error("{object}: no space left in the backup store")]
     Full {
-        /// What was to be written.
         object: String,
-        /// How the store said so.
         source: Box<dyn Error + Send + Sync>,
     },
-    /// The object is larger than the caller is ready to read. Nothing was read.
+    /// The object exceeds the caller's size limit, and was not read.
     #[error("{object}: size of {size_bytes} bytes exceeds the limit of {limit_bytes}")]
     TooLarge {
-        /// What was asked for.
         object: String,
-        /// How large it is, as far as is known.
+        /// The object's size, as far as it is known.
         size_bytes: u64,
-        /// How large it may be.
         limit_bytes: u64,
     },
-    /// The bytes to store could not be had from the caller's source. Nothing was written.
+    /// Reading from the caller's source failed. Nothing was written.
     #[error("{object}: cannot read the data to upload")]
     Source {
-        /// What was to be written.
         object: String,
-        /// The source's own error.
         source: io::Error,
     },
 }
 
-/// What is sensible after an error.
+/// How a caller should handle an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Disposition {
-    /// The same call may succeed after a while by itself.
+    /// The error is transient, so the same call may succeed later.
     Retry,
-    /// The object is in another state than was thought: read it before anything else is done.
+    /// The object is not in the expected state. Read it again before doing anything else.
     LookAgain,
-    /// Only a person, or a change outside, will make it succeed: wait, and say so.
+    /// An operator or an external change has to fix the cause. Report it and wait.
     Wait,
-    /// This call will never succeed.
+    /// The call can never succeed.
     Fatal,
 }
 
 impl StoreError {
-    /// What the caller should do next.
     #[must_use]
     pub fn disposition(&self) -> Disposition {
         match self {
@@ -102,8 +85,8 @@ impl StoreError {
         }
     }
 
-    /// Whether it is about this object alone and says nothing of the others: the object is kept from us, is none, or lies
-    /// where the disk does not give back what was written.
+    /// Returns whether the error may affect only this object: access to it is denied, it is malformed or too large, or
+    /// the disk cannot read it.
     #[must_use]
     pub fn is_of_the_object(&self) -> bool {
         match self {
@@ -116,7 +99,7 @@ impl StoreError {
         }
     }
 
-    /// The store and the key that it is about.
+    /// Returns the URL of the affected object.
     #[must_use]
     pub fn object(&self) -> &str {
         match self {

@@ -35,23 +35,23 @@ use std::io::{Seek as _, SeekFrom};
 use std::sync::Arc;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// What it means that the store's own folder is not there.
+/// What to do if the store's root directory does not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Base {
-    /// An operator named it, so it should be there: perhaps it is not mounted. The store is unreachable.
+    /// Report the store as unreachable. An operator configured the path, so its disk may just not be mounted.
     MustExist,
-    /// It is ours, below a folder that exists, and nobody has needed it yet. It is made by the first use.
+    /// Create it on first use. e2d owns the directory, and its parent must exist.
     Create,
 }
 
-/// A store in a folder. See the module.
+/// A backup store in a directory. See the module documentation.
 #[derive(Clone, Debug)]
 pub struct FolderStore {
     location: Location,
 }
 
 impl FolderStore {
-    /// The store in this folder. Nothing is touched before its first use.
+    /// Creates a handle. The file system is not accessed until the first request.
     pub fn new(path: impl Into<Utf8PathBuf>, base: Base) -> Self {
         Self { location: Location::new(path.into(), base) }
     }
@@ -133,7 +133,7 @@ impl Store for FolderStore {
         }));
         Box::pin(async move {
             let pumped = tokio::select! {
-                // A folder that fails does not wait for a source that stalls.
+                // If the write fails, return without waiting for a stalled source.
                 written = &mut written => return written,
                 pumped = writer.pump(source) => pumped,
             };

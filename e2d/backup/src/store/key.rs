@@ -5,20 +5,18 @@
 
 use std::fmt;
 
-/// The longest key, in bytes. With a prefix of the same length it is still within S3's 1024.
+/// Maximum key length. With a store prefix of the same length, it still fits S3's limit of 1024 bytes.
 const MAX_BYTES: usize = 512;
-/// The longest name between two slashes, in bytes. File systems allow 255.
+/// Maximum length of a path component. File systems allow 255 bytes.
 const MAX_NAME_BYTES: usize = 200;
-/// How deep keys may nest.
 const MAX_NAMES: usize = 16;
 
-/// Why a text cannot name an object.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid object key {text:?}: {rule}")]
 pub struct InvalidKey {
-    /// The text, cut to 80 characters.
+    /// The input, truncated to 80 characters.
     pub text: String,
-    /// The rule that it breaks.
+    /// The violated rule.
     pub rule: &'static str,
 }
 
@@ -43,32 +41,32 @@ fn check<'a>(text: &str, mut names: impl Iterator<Item = &'a str>) -> Result<(),
     names.try_for_each(check_name).map_err(invalid)
 }
 
-/// The name of an object: 1 to 512 bytes, up to 16 names separated by slashes, none empty, none
-/// beginning with a dot, none with control characters, none longer than 200 bytes.
+/// An object key: 1 to 512 bytes, in up to 16 slash-separated components.
+///
+/// Each component has 1 to 200 bytes, does not start with a dot, and has no control characters.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Key(String);
 
 impl Key {
-    /// Takes a text as a key, if it may be one.
+    /// Validates a key.
     pub fn new(text: impl Into<String>) -> Result<Self, InvalidKey> {
         let text = text.into();
         check(&text, text.split('/')).map(|()| Self(text))
     }
 
-    /// A key that was put together by this crate from parts that cannot break the rules.
+    /// Creates a key that this crate built from valid parts. It is validated only in debug builds.
     pub(crate) fn known(text: impl Into<String>) -> Self {
         let text = text.into();
         debug_assert!(Self::new(text.as_str()).is_ok(), "{text}");
         Self(text)
     }
 
-    /// The whole key.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The names of the folders, outermost first, and the name of the object itself.
+    /// Splits the key into its directory components, outermost first, and its file name.
     pub(crate) fn split(&self) -> (impl Iterator<Item = &str>, &str) {
         let (folders, name) = self.0.rsplit_once('/').unwrap_or(("", &self.0));
         (folders.split('/').filter(|folder| !folder.is_empty()), name)
@@ -87,32 +85,31 @@ impl fmt::Debug for Key {
     }
 }
 
-/// The beginning of some keys: empty, a folder with its slash, or a folder and the beginning of a name.
+/// A key prefix: empty, a directory with a trailing slash, or a path that ends in a partial name.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct Prefix(String);
 
 impl Prefix {
-    /// Takes a text as a prefix, if keys may begin with it. The empty text is the beginning of all.
+    /// Validates a prefix. The empty prefix matches all keys.
     pub fn new(text: impl Into<String>) -> Result<Self, InvalidKey> {
         let text = text.into();
         let whole = text.strip_suffix('/').unwrap_or(&text);
         if text.is_empty() { Ok(Self(text)) } else { check(&text, whole.split('/')).map(|()| Self(text)) }
     }
 
-    /// A prefix that was put together by this crate from parts that cannot break the rules.
+    /// Creates a prefix that this crate built from valid parts. It is validated only in debug builds.
     pub(crate) fn known(text: impl Into<String>) -> Self {
         let text = text.into();
         debug_assert!(Self::new(text.as_str()).is_ok(), "{text}");
         Self(text)
     }
 
-    /// The whole prefix.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
     }
 
-    /// The folders that it names whole, and the beginning of the name after them.
+    /// Splits the prefix after its last slash, into a directory and a partial name.
     pub(crate) fn split(&self) -> (&str, &str) {
         self.0.rfind('/').map_or(("", self.0.as_str()), |slash| self.0.split_at(slash + 1))
     }
@@ -122,7 +119,7 @@ impl Prefix {
 mod tests {
     use super::*;
 
-    /// S22: no key leads out of a folder, whatever it is made of.
+    /// S22: no key can escape the store's directory.
     #[test]
     fn what_could_lead_out_or_hide_is_not_a_key() {
         for text in ["", "/", "/etc/passwd", "a//b", "a/", "..", "a/../b", ".", ".hidden", "a/.e2d/b", "a\0b", "a\nb"] {

@@ -14,27 +14,27 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 
-/// What goes wrong with a call.
+/// A fault to inject into store calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Fault {
-    /// The store does not answer.
+    /// The store is unreachable.
     Down,
-    /// The store refuses everything.
+    /// The store denies all access.
     Denied,
-    /// The disk does not give back what was written there.
+    /// Calls fail with `EIO`, as on a failing disk.
     Spoilt,
-    /// The store has no space: writes fail, reads go on.
+    /// Writes fail for lack of space. Reads succeed.
     Full,
-    /// A write's reply is lost, after it was done or although it was not. Reads go on.
+    /// A write's reply is lost. Reads succeed.
     LostReply {
-        /// Whether the write is done.
+        /// Whether the write takes effect.
         written: bool,
     },
-    /// A write is taken and never answered: the call waits for ever, and takes nothing of its source. Reads go on.
+    /// A write hangs forever, without consuming its source. Reads succeed.
     Silent,
-    /// A download breaks after so many bytes of its span. All else goes on.
+    /// A download is interrupted. Other calls succeed.
     CutDownload {
-        /// How many bytes still come.
+        /// The number of bytes of the requested range that arrive first.
         after_bytes: u64,
     },
 }
@@ -52,35 +52,34 @@ struct Planned {
     ending: String,
 }
 
-/// A store in memory. Clones are handles of the same store.
+/// An in-memory store. Clones share the same objects.
 #[derive(Clone, Debug, Default)]
 pub struct MemoryStore {
     state: Arc<Mutex<State>>,
 }
 
 impl MemoryStore {
-    /// An empty store.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Lets the next `times` calls that the fault concerns go wrong. It replaces an earlier fault.
+    /// Injects a fault into the next `times` calls that it applies to. Replaces any earlier fault.
     pub fn fail(&self, fault: Fault, times: usize) {
         self.fail_on("", fault, times);
     }
 
-    /// The same, only for calls about keys that end like this.
+    /// Like [`Self::fail`], but only for keys with the given suffix.
     pub fn fail_on(&self, ending: &str, fault: Fault, times: usize) {
         self.lock().fault = Some(Planned { fault, times, ending: ending.to_owned() });
     }
 
-    /// Ends all faults.
+    /// Removes the injected fault.
     pub fn heal(&self) {
         self.lock().fault = None;
     }
 
-    /// Puts bytes under a name with no condition, as nobody but the store's owner can.
+    /// Stores an object directly, bypassing preconditions and faults.
     pub fn plant(&self, key: Key, bytes: impl Into<Bytes>) {
         self.lock().objects.insert(key, bytes.into());
     }
@@ -89,7 +88,7 @@ impl MemoryStore {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Counts the fault down, if it is one of those that concern the call.
+    /// Returns the injected fault and decrements its count, if it applies to this call.
     fn fault(&self, key: &str, concerns: impl Fn(Fault) -> bool) -> Option<Fault> {
         let mut state = self.lock();
         let planned = state.fault.as_mut()?;
@@ -107,14 +106,14 @@ impl MemoryStore {
         }
     }
 
-    /// Does not return while the store is silent.
+    /// Never returns if a `Silent` fault applies.
     async fn answer(&self, key: &Key) {
         if self.fault(key.as_str(), |fault| fault == Fault::Silent).is_some() {
             std::future::pending::<()>().await;
         }
     }
 
-    /// Makes a change, or what a fault makes of it.
+    /// Applies a change, subject to any injected fault.
     fn change<T>(
         &self,
         key: &Key,
@@ -275,7 +274,7 @@ impl Store for MemoryStore {
     }
 }
 
-/// What follows where a download breaks.
+/// A reader that always fails, to end an interrupted download.
 struct Broken;
 
 impl AsyncRead for Broken {
@@ -319,7 +318,7 @@ mod tests {
         crate::contract::check(handles).await.unwrap();
     }
 
-    /// S2: a store that cannot look never says that there is nothing.
+    /// S2: a failed read never looks like a missing object.
     #[tokio::test]
     async fn a_store_that_is_down_or_denies_is_never_empty() {
         let store = MemoryStore::new();

@@ -2,11 +2,11 @@
 
 use super::{Condition, Disposition, Key, Store, StoreError};
 
-/// How often a small write whose reply was lost is looked at before that is left to the caller.
+/// Maximum number of times to read the object back after an ambiguous or conflicting write.
 const LOOKS: usize = 3;
 
-/// Creates a small object that nobody else creates with other bytes: after a lost reply, what is there
-/// tells whether it was written.
+/// Creates a small object that no other writer creates with different content. After a lost reply, reads the object to
+/// learn whether the write took effect.
 pub(crate) async fn put_once(store: &dyn Store, key: &Key, bytes: &[u8]) -> Result<(), StoreError> {
     let mut looks = 0;
     loop {
@@ -18,7 +18,7 @@ pub(crate) async fn put_once(store: &dyn Store, key: &Key, bytes: &[u8]) -> Resu
         match store.get(key, bytes.len()).await {
             Ok(Some(found)) if found.bytes == bytes => return Ok(()),
             Ok(None) => {}
-            // Something else is there, or nobody can look: the first error says it best.
+            // The content differs or cannot be read, so the write's error is the most useful one.
             Ok(Some(_)) | Err(_) => return Err(error),
         }
     }

@@ -24,7 +24,7 @@ fn key() -> OldKey {
     OldKey::of_authority(&base64(&lines.collect::<String>()))
 }
 
-/// Reads one by way of a folder in which nothing may be left.
+/// Extracts a backup, and asserts that no temporary file remains.
 pub(super) async fn read(mut bytes: &[u8], key: Option<&OldKey>) -> Result<OldBackup, OldError> {
     let folder = tempfile::tempdir().unwrap();
     let read = old::read(&mut bytes, key, Utf8Path::from_path(folder.path()).unwrap()).await;
@@ -32,7 +32,7 @@ pub(super) async fn read(mut bytes: &[u8], key: Option<&OldKey>) -> Result<OldBa
     read
 }
 
-/// S15: whatever form it has, it becomes a verified archive with every key in it.
+/// S15: each backup format imports as a verified snapshot with all its keys.
 #[tokio::test]
 async fn every_form_becomes_an_archive() {
     for path in ["old-plain/etcd.snapshot.1795339717", "old-gzip/etcd.snapshot.1795339736", ENCRYPTED, ETCDCTL] {
@@ -53,14 +53,15 @@ async fn every_form_becomes_an_archive() {
         let mut database = Database::open(Cursor::new(std::fs::read(file).unwrap())).unwrap();
         assert!(latest(&mut database, None) == keys(&expected["kvs"]), "{path}");
 
-        // What is left of one that broke off forbids no other.
+        // The remains of an interrupted import do not block another import.
         store.delete(&archive.name().key(archive::Part::Manifest)).await.unwrap();
         let store: Arc<dyn Store> = Arc::new(store);
         assert_eq!(catalogue::read(&store, &keys_of_ours).await.unwrap().others(), Others::Old);
     }
 }
 
-/// S15 S19 S22: a key that is missing or another one, a byte that was changed and a file that was cut are told apart, and nothing is left.
+/// S15 S19 S22: a missing key, a wrong key, a modified byte and truncation each have their own error, and leave no file
+/// behind.
 #[tokio::test]
 async fn what_is_wrong_is_said() {
     let error = async |bytes: &[u8], key: Option<&OldKey>| read(bytes, key).await.unwrap_err();
@@ -68,7 +69,7 @@ async fn what_is_wrong_is_said() {
     assert!(matches!(error(&encrypted, None).await, OldError::NoKey));
     let another = OldKey::of_authority(b"another");
     assert!(matches!(error(&encrypted, Some(&another)).await, OldError::OtherKey));
-    // In a file that gzip does not keep from being changed unseen.
+    // Remove the gzip layer, whose checksum would detect the change first.
     let mut bare = Vec::new();
     std::io::Read::read_to_end(&mut flate2::read::GzDecoder::new(encrypted.as_slice()), &mut bare).unwrap();
     assert!(read(&bare, Some(&key)).await.is_ok());
@@ -95,8 +96,8 @@ async fn what_is_wrong_is_said() {
     assert!(matches!(missing, OldError::Scratch { .. }), "{missing}");
 }
 
-/// The pointer of a folder is a link, with or without a path, that of a bucket is JSON; copies of both are understood, and
-/// no pointer leads elsewhere.
+/// The pointer is a relative or absolute symbolic link in a directory, and JSON in a bucket. Copies of both work, and a
+/// pointer cannot refer to any other object.
 #[tokio::test]
 async fn the_newest_is_what_the_pointer_names() {
     let store = MemoryStore::new();
@@ -127,7 +128,7 @@ async fn the_newest_is_what_the_pointer_names() {
     }
 }
 
-/// The way back: what was exported last is what the program before finds, byte for byte, and no copy of it is left.
+/// For a rollback, Go e2d finds the latest export, byte for byte. No temporary copy remains.
 #[tokio::test]
 async fn an_archive_goes_back() {
     let (ours, bucket, scratch) = (MemoryStore::new(), MemoryStore::new(), tempfile::tempdir().unwrap());

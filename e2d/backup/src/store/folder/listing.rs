@@ -11,10 +11,10 @@ use rustix::io::Errno;
 use std::collections::BTreeMap;
 use std::os::fd::OwnedFd;
 
-/// The file system's own, at the root of a disk, readable by root alone.
+/// The directory that the file system keeps at the root of a disk. Only root can read it.
 const NOT_OURS: &str = "lost+found";
 
-/// Lists up to `limit` objects behind `after` whose keys begin with `prefix`.
+/// Lists up to `limit` objects with a key prefix, starting after `after`.
 pub(super) fn list(location: &Location, prefix: &Prefix, after: Option<&Key>, limit: usize) -> Result<Page, Trouble> {
     let (folders, start) = prefix.split();
     let names = folders.split('/').filter(|name| !name.is_empty());
@@ -44,7 +44,7 @@ impl Walk<'_> {
         self.wanted - self.entries.len()
     }
 
-    /// Lists one folder and all below it. `path` is its key with a slash, empty for the store's own.
+    /// Lists a directory recursively. `path` is its key prefix with a trailing slash, or empty for the root.
     fn folder(&mut self, folder: &OwnedFd, path: &str, start: &str) -> Result<(), Trouble> {
         let mut done: Option<String> = None;
         while self.missing() > 0 {
@@ -70,7 +70,8 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// The first names behind `done`, folders with a slash as in their keys, and whether these are all.
+    /// Returns the first names after `done`, and whether they are all that remain. Directory names get a trailing
+    /// slash, so that they sort like keys.
     fn names(
         &self,
         folder: &OwnedFd,
@@ -111,15 +112,15 @@ impl Walk<'_> {
                 self.entries.push(Entry { key, size_bytes, stamp: stamp(&stat) });
                 Ok(())
             }
-            // Deleted meanwhile.
+            // The file was deleted during the listing.
             Err(Errno::NOENT) => Ok(()),
             Err(errno) => Err(errno.into()),
         }
     }
 }
 
-/// Each state of an object is a file of its own, which is there before the one that it replaces is gone. Its times
-/// tell it from one that had its number earlier, and show who wrote into it by other means.
+/// Derives a stamp from the inode and its times. A replacement is created while the old file still exists, so its inode
+/// differs. The times detect inode reuse, and in-place writes by other tools.
 fn stamp(stat: &Stat) -> Stamp {
     let modified = [i128::from(stat.st_mtime), i128::from(stat.st_mtime_nsec)];
     let changed = [i128::from(stat.st_ctime), i128::from(stat.st_ctime_nsec)];

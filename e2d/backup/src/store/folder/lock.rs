@@ -10,15 +10,15 @@ use std::os::fd::OwnedFd;
 use std::time::{Duration, Instant};
 
 const NAME: &str = "lock";
-/// How long is enough for everybody but a holder that was stopped.
+/// Long enough unless the lock's holder is suspended.
 pub(super) const PATIENCE: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(2);
 
-/// The lock, held as long as this value lives.
+/// Holds the lock until it is dropped.
 #[derive(Debug)]
 pub(super) struct Held(OwnedFd);
 
-/// Takes the lock, waiting so long for its holder.
+/// Takes the lock, or fails after the timeout.
 pub(super) fn acquire(state: &State, patience: Duration) -> Result<Held, Trouble> {
     let deadline = Instant::now() + patience;
     loop {
@@ -37,7 +37,7 @@ pub(super) fn acquire(state: &State, patience: Duration) -> Result<Held, Trouble
     }
 }
 
-/// Opens the file, making it if there is none.
+/// Opens the lock file, creating it if necessary.
 fn open(state: &State) -> Result<OwnedFd, Errno> {
     let flags = OFlags::RDWR | OFlags::NOFOLLOW | OFlags::CLOEXEC;
     let new = OFlags::CREATE | OFlags::EXCL;
@@ -48,7 +48,7 @@ fn open(state: &State) -> Result<OwnedFd, Errno> {
         }
         match rustix::fs::openat(&state.folder, NAME, flags | new, Mode::RUSR | Mode::WUSR) {
             Ok(made) => return state.owner.give(&made).map(|()| made),
-            // Somebody else made it at the same moment.
+            // Another process created it concurrently.
             Err(Errno::EXIST) => {}
             Err(errno) => return Err(errno),
         }
@@ -56,8 +56,8 @@ fn open(state: &State) -> Result<OwnedFd, Errno> {
 }
 
 impl Held {
-    /// Whether the name still means the file that was locked: somebody may have removed the folder's
-    /// state by hand, and then two files could be locked at once.
+    /// Returns whether the path still refers to the locked file. If someone deletes the state directory, two processes
+    /// could otherwise each lock a different file.
     fn is_current(&self, folder: &OwnedFd) -> Result<bool, Trouble> {
         let locked = rustix::fs::fstat(&self.0)?;
         match rustix::fs::statat(folder, NAME, AtFlags::SYMLINK_NOFOLLOW) {

@@ -8,12 +8,12 @@ use rustix::fs::{Gid, Uid};
 use rustix::io::Errno;
 use std::os::fd::AsFd;
 
-/// Who is to own what is made; `None` for whoever makes it.
+/// The owner for new files, or `None` to leave them owned by this process.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Owner(Option<(Uid, Gid)>);
 
 impl Owner {
-    /// Whoever owns this folder, if this process is root.
+    /// Returns the directory's owner if this process runs as root.
     pub(super) fn of(folder: impl AsFd) -> Result<Self, Errno> {
         if !rustix::process::geteuid().is_root() {
             return Ok(Self(None));
@@ -22,11 +22,12 @@ impl Owner {
         Ok(Self(Some((Uid::from_raw(stat.st_uid), Gid::from_raw(stat.st_gid)))))
     }
 
-    /// Gives away what this process has just made, and nobody else can have put there.
+    /// Changes the owner of a file. Call it only for a file that this process has just created, which no one else can
+    /// have substituted.
     pub(super) fn give(self, made: impl AsFd) -> Result<(), Errno> {
         let Some((uid, gid)) = self.0 else { return Ok(()) };
         match rustix::fs::fchown(made, Some(uid), Some(gid)) {
-            // In a container, or on a share, root may not be allowed to. What it then keeps is no reason not to write.
+            // In a container or on a network share, root may not be allowed to chown. That should not fail the write.
             Err(Errno::PERM | Errno::INVAL) => Ok(()),
             given => given,
         }

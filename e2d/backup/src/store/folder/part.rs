@@ -17,7 +17,7 @@ use std::os::fd::OwnedFd;
 
 const SUFFIX: &str = ".part";
 
-/// A file without its name. Dropping it removes it.
+/// A temporary file in the state directory. It is deleted on drop unless it was renamed into place.
 struct Part {
     state: OwnedFd,
     name: String,
@@ -35,7 +35,7 @@ impl Part {
             let flags = OFlags::RDWR | OFlags::CREATE | OFlags::EXCL | OFlags::NOFOLLOW | OFlags::CLOEXEC;
             let file = rustix::fs::openat(&state, &*name, flags, Mode::RUSR | Mode::WUSR)?;
             match rustix::fs::flock(&file, FlockOperation::NonBlockingLockExclusive) {
-                // A sweep that came between these two steps has taken it for a leftover: try again.
+                // A concurrent sweep removed the file between creation and locking, so retry.
                 Ok(()) if rustix::fs::fstat(&file)?.st_nlink == 0 => {}
                 Err(Errno::WOULDBLOCK) => {}
                 Ok(()) => {
@@ -47,12 +47,11 @@ impl Part {
         }
     }
 
-    /// Makes its content durable.
     fn sync(&self) -> Result<(), Trouble> {
         Ok(rustix::fs::fsync(&self.file)?)
     }
 
-    /// Gives it a name that nothing has.
+    /// Renames the file into place. Fails with a conflict if the name exists.
     fn create(mut self, folder: &OwnedFd, name: &str) -> Result<(), Trouble> {
         match rename_new(&self.state, &self.name, folder, name) {
             Ok(()) => self.placed = true,
@@ -62,7 +61,7 @@ impl Part {
         rustix::fs::fsync(folder).map_err(|errno| Trouble::Unsure(errno.into()))
     }
 
-    /// Gives it the name of another file, which is gone then. The caller holds the lock.
+    /// Renames the file over an existing one. The caller must hold the lock.
     fn replace(mut self, folder: &OwnedFd, name: &str) -> Result<(), Trouble> {
         rustix::fs::renameat(&self.state, &*self.name, folder, name).map_err(Trouble::while_changing)?;
         self.placed = true;
@@ -78,7 +77,7 @@ impl Drop for Part {
     }
 }
 
-/// Creates an object where there is none, from all bytes of a source. One that `leaves_room` is given up where others would have too little.
+/// Creates an object from a source, unless it exists. With `leaves_room`, fails rather than use the disk reserve.
 pub(super) fn create(
     location: &Location,
     key: &Key,
@@ -96,7 +95,7 @@ pub(super) fn create(
     Ok(size_bytes)
 }
 
-/// Replaces the object that has been seen.
+/// Replaces an object if it still has the version `seen`.
 pub(super) fn replace(location: &Location, key: &Key, bytes: &[u8], seen: &Version) -> Result<(), Trouble> {
     let state = location.open_state()?;
     let Some(folder) = location.open_parent(key)? else { return Err(Trouble::Conflict) };
@@ -112,10 +111,10 @@ pub(super) fn replace(location: &Location, key: &Key, bytes: &[u8], seen: &Versi
     }
 }
 
-/// Deletes an object, if there is one.
+/// Deletes an object if it exists.
 pub(super) fn delete(location: &Location, key: &Key) -> Result<(), Trouble> {
     let Some(folder) = location.open_parent(key)? else { return Ok(()) };
-    // Between the comparison and the rename of a replacement, nothing may vanish.
+    // The lock keeps a delete from happening between another writer's version check and its rename.
     let _held = lock::acquire(&location.open_state()?, location.patience)?;
     match rustix::fs::unlinkat(&folder, key.split().1, AtFlags::empty()) {
         Ok(()) => rustix::fs::fsync(&folder).map_err(|errno| Trouble::Unsure(errno.into())),
@@ -124,9 +123,9 @@ pub(super) fn delete(location: &Location, key: &Key) -> Result<(), Trouble> {
     }
 }
 
-/// Removes what writers that died have left behind.
+/// Removes staged files left by crashed writers.
 ///
-/// That one cannot be removed is no reason not to write: it is tried again before the next stream.
+/// A failure to remove one does not block the write. It is retried before the next streaming upload.
 pub(super) fn sweep(location: &Location) -> Result<(), Trouble> {
     let state = location.open_state()?.folder;
     for entry in Dir::read_from(&state)? {

@@ -14,17 +14,17 @@ use std::io::{self, Read as _};
 use std::os::fd::{AsFd, OwnedFd};
 use std::time::Duration;
 
-/// The folder of the store's own: its lock, and objects that are not complete.
+/// The store's private directory, which holds the lock file and staged writes.
 pub(super) const STATE_FOLDER: &str = ".e2d-store";
 pub(super) const FOLDER_MODE: Mode = Mode::RWXU;
 
-/// What went wrong, before it is known about which object to say so.
+/// A store error that is not yet associated with an object key.
 #[derive(Debug)]
 pub(super) enum Trouble {
     Conflict,
-    /// An error that the system reported before anything was changed.
+    /// An OS error before anything was changed.
     Io(io::Error),
-    /// An error after which the change may have been made.
+    /// An OS error after which the change may have taken effect.
     Unsure(io::Error),
     Absent(String),
     Malformed(&'static str),
@@ -32,7 +32,7 @@ pub(super) enum Trouble {
         size_bytes: u64,
         limit_bytes: u64,
     },
-    /// There is room, and it is kept for others.
+    /// The write would use the disk reserve.
     NoRoom {
         left_bytes: u64,
         kept_bytes: u64,
@@ -52,8 +52,8 @@ impl From<Errno> for Trouble {
 }
 
 impl Trouble {
-    /// The same trouble, met while the change was being made: what would be a store that is out of
-    /// reach is now a change that may have been made.
+    /// Classifies an OS error from a rename or unlink. An error that would otherwise mean an unreachable store makes
+    /// the write ambiguous.
     pub(super) fn while_changing(errno: Errno) -> Self {
         match Self::from(errno).about(String::new()) {
             StoreError::Unreachable { .. } => Self::Unsure(errno.into()),
@@ -61,7 +61,7 @@ impl Trouble {
         }
     }
 
-    /// Says it of an object.
+    /// Converts this into a store error for the given object.
     pub(super) fn about(self, object: String) -> StoreError {
         match self {
             Self::Conflict => StoreError::Conflict { object },
@@ -92,7 +92,7 @@ impl Trouble {
                         | Errno::OPNOTSUPP
                         | Errno::NXIO,
                     ) => StoreError::Malformed { object, source },
-                    // Busy, broken or hung devices, lost servers, exhausted descriptors: all of them may pass.
+                    // Busy, failing or hung devices, lost servers and exhausted file descriptors can all be transient.
                     _ => StoreError::Unreachable { object, source },
                 }
             }
@@ -100,22 +100,22 @@ impl Trouble {
     }
 }
 
-/// The folder of the store's own, open.
+/// The store's open state directory.
 #[derive(Debug)]
 pub(super) struct State {
     pub(super) folder: OwnedFd,
-    /// Who is to own what is made in the store.
+    /// The owner for new files in the store.
     pub(super) owner: Owner,
 }
 
-/// Where the store is.
+/// The store's root path and settings.
 #[derive(Clone, Debug)]
 pub(super) struct Location {
     path: Utf8PathBuf,
     base: Base,
     pub(super) mounts: MountTables,
     pub(super) patience: Duration,
-    /// Tells how much room there is.
+    /// Measures free disk space. It is replaced to bypass the reserve, and in tests.
     pub(super) space: fn(&File) -> Result<Space, Errno>,
 }
 
@@ -124,12 +124,12 @@ impl Location {
         Self { path, base, mounts: MountTables::default(), patience: lock::PATIENCE, space: Space::of }
     }
 
-    /// The store and an object in it, as messages name them.
+    /// Returns an object's URL, for messages.
     pub(super) fn url(&self, object: &str) -> String {
         format!("file://{}/{object}", self.path.as_str().trim_end_matches('/'))
     }
 
-    /// Opens the store's folder itself.
+    /// Opens the store's root directory.
     pub(super) fn open(&self) -> Result<OwnedFd, Trouble> {
         if let Some(mount_point) = self.mounts.unmounted_above(&self.path) {
             return Err(Trouble::Absent(format!("{mount_point} is listed in /etc/fstab but is not mounted")));
@@ -138,7 +138,7 @@ impl Location {
         match open_folder(CWD, self.path.as_str(), OFlags::empty()) {
             Err(Errno::NOENT) if self.base == Base::MustExist => Err(missing()),
             Err(Errno::NOENT) => {
-                // Only the last folder: one that lacks the folder above it may lack a mount.
+                // Create only the last path component. A missing parent may mean that a disk is not mounted.
                 let above = self.path.parent().filter(|above| !above.as_str().is_empty());
                 let above = open_folder(CWD, above.map_or(".", Utf8Path::as_str), OFlags::empty());
                 let above = above.map_err(|errno| if errno == Errno::NOENT { missing() } else { errno.into() })?;
@@ -148,26 +148,26 @@ impl Location {
         }
     }
 
-    /// Opens the folder of the store's own, making it if needed.
+    /// Opens the state directory, creating it if necessary.
     pub(super) fn open_state(&self) -> Result<State, Trouble> {
         let base = self.open()?;
         let owner = Owner::of(&base)?;
         Ok(State { folder: make_folder(&base, STATE_FOLDER, owner)?, owner })
     }
 
-    /// Opens the folder that a key's object lies in; `None` when there is none.
+    /// Opens the parent directory of an object. Returns `None` if it does not exist.
     pub(super) fn open_parent(&self, key: &Key) -> Result<Option<OwnedFd>, Trouble> {
         descend(self.open()?, key.split().0)
     }
 
-    /// Opens the folder that a key's object lies in, making what is missing.
+    /// Opens the parent directory of an object, creating any missing directories.
     pub(super) fn make_parent(&self, key: &Key) -> Result<OwnedFd, Trouble> {
         let base = self.open()?;
         let owner = Owner::of(&base)?;
         key.split().0.try_fold(base, |folder, name| make_folder(&folder, name, owner))
     }
 
-    /// Opens an object for reading; `None` when there is none.
+    /// Opens an object for reading. Returns `None` if it does not exist.
     pub(super) fn open_object(&self, key: &Key) -> Result<Option<File>, Trouble> {
         match self.open_parent(key)? {
             Some(folder) => open_file(&folder, key.split().1),
@@ -180,7 +180,7 @@ fn open_folder(at: impl AsFd, path: impl rustix::path::Arg, flags: OFlags) -> Re
     rustix::fs::openat(at, path, OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC | flags, Mode::empty())
 }
 
-/// Goes down folders without following links; `None` when one is missing.
+/// Opens nested directories without following symbolic links. Returns `None` if one is missing.
 pub(super) fn descend<'a>(base: OwnedFd, names: impl Iterator<Item = &'a str>) -> Result<Option<OwnedFd>, Trouble> {
     let mut folder = base;
     for name in names {
@@ -192,7 +192,7 @@ pub(super) fn descend<'a>(base: OwnedFd, names: impl Iterator<Item = &'a str>) -
     Ok(Some(folder))
 }
 
-/// Goes into one folder, unless it is a link; `None` when it is missing.
+/// Opens a subdirectory without following a symbolic link. Returns `None` if it is missing.
 pub(super) fn descend_one(folder: &OwnedFd, name: &str) -> Result<Option<OwnedFd>, Trouble> {
     match open_folder(folder, name, OFlags::NOFOLLOW) {
         Err(Errno::NOENT) => Ok(None),
@@ -207,7 +207,7 @@ fn make_folder(above: &OwnedFd, name: &str, owner: Owner) -> Result<OwnedFd, Tro
     }
     let is_ours = match rustix::fs::mkdirat(above, name, FOLDER_MODE) {
         Ok(()) => true,
-        // Somebody else made it at the same moment.
+        // Another process created it concurrently.
         Err(Errno::EXIST) => false,
         Err(errno) => return Err(errno.into()),
     };
@@ -219,9 +219,9 @@ fn make_folder(above: &OwnedFd, name: &str, owner: Owner) -> Result<OwnedFd, Tro
     Ok(made)
 }
 
-/// Opens one object of a folder for reading; `None` when there is none.
+/// Opens a regular file in a directory for reading. Returns `None` if it does not exist.
 pub(super) fn open_file(folder: &OwnedFd, name: &str) -> Result<Option<File>, Trouble> {
-    // Opening a pipe or a terminal must not wait for its other side.
+    // `NONBLOCK` keeps the open from hanging on a FIFO or a terminal.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::NOCTTY | OFlags::CLOEXEC;
     let file = match rustix::fs::openat(folder, name, flags, Mode::empty()) {
         Err(Errno::NOENT) => return Ok(None),
@@ -233,13 +233,13 @@ pub(super) fn open_file(folder: &OwnedFd, name: &str) -> Result<Option<File>, Tr
     }
 }
 
-/// Whether a name in a folder is a symbolic link that leads to a folder.
+/// Returns whether a name resolves to a directory, following symbolic links.
 pub(super) fn leads_to_folder(folder: &OwnedFd, name: &str) -> bool {
     rustix::fs::statat(folder, name, AtFlags::empty())
         .is_ok_and(|stat| FileType::from_raw_mode(stat.st_mode) == FileType::Directory)
 }
 
-/// Reads a file whole, if it has at most so many bytes.
+/// Reads a whole file, or fails if it exceeds `limit_bytes`.
 pub(super) fn read_at_most(mut file: &File, limit_bytes: u64) -> Result<Vec<u8>, Trouble> {
     let mut bytes = Vec::new();
     let size_bytes = file.metadata()?.len();
@@ -250,7 +250,7 @@ pub(super) fn read_at_most(mut file: &File, limit_bytes: u64) -> Result<Vec<u8>,
     if size_bytes > limit_bytes { Err(Trouble::TooLarge { size_bytes, limit_bytes }) } else { Ok(bytes) }
 }
 
-/// What this store calls an object with this content.
+/// Returns an object's version, which is the SHA-256 of its content.
 pub(super) fn version_of(bytes: &[u8]) -> Version {
     Version(Digest::of(bytes).to_string())
 }

@@ -11,17 +11,18 @@ use std::fs::File;
 use std::io::{self, Read};
 use std::num::NonZeroU64;
 
-/// How much is written between two looks, and given to the disk at once.
+/// The number of bytes written between free space checks. Writeback starts after each step.
 const STEP_BYTES: u64 = 1024 * 1024;
 
-/// Whether a small object is one of those that come every second. Larger ones are streams, and always leave the reserve.
+/// Returns whether a small object is a delta, which can arrive every second and so must respect the reserve. Streamed
+/// objects always do.
 pub(super) fn is_one_of_many(key: &Key) -> bool {
     key.as_str().starts_with(segment::FOLDER)
 }
 
-/// Copies a source into a file for as long as the reserve is left.
+/// Copies a source into a file, and fails if free space drops below the reserve.
 ///
-/// The disk gets it bit by bit. If it got all of it at the end, every write of an etcd on the same disk would wait for that.
+/// Writeback is incremental, because one large flush at the end would stall the writes of an etcd on the same disk.
 pub(super) fn copy(
     source: &mut impl Read,
     file: &mut File,
@@ -30,7 +31,7 @@ pub(super) fn copy(
     let mut size_bytes = 0;
     loop {
         let step = io::copy(&mut source.take(STEP_BYTES), file)?;
-        // Begins to write that part out, and waits for nothing; where this has no effect, `fsync` writes it later.
+        // Start writeback of this step without waiting. Where this has no effect, `fsync` writes it later.
         let _ = rustix::fs::fadvise(&*file, size_bytes, NonZeroU64::new(step), Advice::DontNeed);
         size_bytes += step;
         let found = space(file)?;

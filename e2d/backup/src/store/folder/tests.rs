@@ -27,7 +27,7 @@ fn key(text: &str) -> Key {
     Key::new(text).unwrap()
 }
 
-/// What every reading and every writing call answers.
+/// Calls five read and write methods, and returns their errors.
 async fn errors(store: &FolderStore, name: &str) -> Vec<StoreError> {
     let key = key(name);
     let prefix = Prefix::new(format!("{name}/")).unwrap();
@@ -58,7 +58,7 @@ async fn the_contract_holds_for_two_stores_on_one_folder() {
     .unwrap();
 }
 
-/// S2: a folder that an operator named and that is not there is not an empty store.
+/// S2: a configured directory that does not exist is not an empty store.
 #[tokio::test]
 async fn a_missing_folder_is_unreachable_and_not_made() {
     let scene = scene();
@@ -109,14 +109,14 @@ async fn a_file_where_a_folder_should_be_is_malformed() {
     let mode = rustix::fs::Mode::RUSR;
     rustix::fs::mknodat(rustix::fs::CWD, scene.root.join("pipe").as_str(), rustix::fs::FileType::Fifo, mode, 0)
         .unwrap();
-    // Opening a pipe must not wait for somebody to write into it.
+    // Opening a FIFO must not block waiting for a writer.
     for name in ["lineage", "pipe"] {
         let error = scene.store.get(&key(name), 9).await.unwrap_err();
         assert!(matches!(error, StoreError::Malformed { .. }), "{name}: {error:?}");
     }
 }
 
-/// S22: whatever lies in the folder, nothing outside it is read or written.
+/// S22: no content of the directory can make the store read or write outside it.
 #[tokio::test]
 async fn links_are_never_followed() {
     let scene = scene();
@@ -135,12 +135,12 @@ async fn links_are_never_followed() {
     assert!(scene.store.delete(&key("archives/secret")).await.is_err());
     assert_eq!(fs::read_dir(&outside).unwrap().count(), 1);
     assert_eq!(fs::read(outside.join("secret")).unwrap(), b"secret");
-    // S2: what lies behind such a link is not known, so the list is no list.
+    // S2: the contents of a linked directory are unknown, so the listing fails.
     for prefix in ["", "archives/", "archives/1/"] {
         let error = scene.store.list(&Prefix::new(prefix).unwrap(), None, 9).await.unwrap_err();
         assert!(matches!(error, StoreError::Malformed { .. }), "{prefix}: {error:?}");
     }
-    // The old program's pointer is a link to a file: it is something, and it is listed.
+    // A link to a file, like Go e2d's pointer, is listed as an object.
     fs::remove_file(scene.root.join("archives")).unwrap();
     let page = scene.store.list(&Prefix::default(), None, 9).await.unwrap();
     assert_eq!(page.entries.len(), 1);
@@ -163,7 +163,7 @@ fn the_systems_errors_mean_what_they_say() {
     ] {
         let error = Trouble::from(errno).about("x".into());
         assert_eq!(error.disposition(), disposition, "{error:?}");
-        // Met while a name was being given, what may pass may also have been done.
+        // During a rename, a transient error makes the write ambiguous.
         let changing = Trouble::while_changing(errno).about("x".into());
         let expected = if disposition == Disposition::Retry { Disposition::LookAgain } else { disposition };
         assert_eq!(changing.disposition(), expected, "{changing:?}");
@@ -203,7 +203,7 @@ async fn what_a_dead_writer_left_is_invisible_and_swept() {
     assert_eq!(names(scene.store.list(&Prefix::default(), None, 9).await.unwrap()), ["archives/1/d", "lineage"]);
 }
 
-/// Who compares and who deletes exclude each other; who only creates needs nobody's leave.
+/// Replacements and deletes take the lock. Creates do not need it.
 #[tokio::test]
 async fn nothing_is_replaced_or_deleted_under_somebody_elses_lock() {
     let mut scene = scene();
@@ -221,8 +221,7 @@ async fn nothing_is_replaced_or_deleted_under_somebody_elses_lock() {
     scene.store.delete(&key("lineage")).await.unwrap();
 }
 
-/// A folder that cannot be read is never left out of a list. (Root reads everything: then there is
-/// nothing to see here.)
+/// An unreadable directory is never silently omitted. Root can read everything, so as root this tests nothing.
 #[tokio::test]
 async fn a_forbidden_folder_fails_the_list() {
     let scene = scene();
@@ -238,8 +237,7 @@ async fn a_forbidden_folder_fails_the_list() {
     }
 }
 
-/// A verb that somebody runs as root shuts out nobody: all that it makes belongs to whom the folder belongs to.
-/// (Nobody but root can make things for others: then there is nothing to see here.)
+/// A command run as root must not lock the daemon out. Only root can chown, so the test is skipped for other users.
 #[tokio::test]
 async fn what_root_makes_belongs_to_the_owner_of_the_folder() {
     if !rustix::process::geteuid().is_root() {
@@ -263,12 +261,13 @@ async fn what_root_makes_belongs_to_the_owner_of_the_folder() {
     assert_eq!(owner(&scene.root.join("store/lineage")), (4242, 4343));
 }
 
-/// S14: backups on etcd's own disk leave it room, whatever comes while they are written, and what a cluster cannot do without goes through.
+/// S14: backups on etcd's disk leave the reserve free, even if free space shrinks during the write. Objects that the
+/// cluster needs are exempt.
 #[tokio::test]
 async fn what_fills_a_store_leaves_room_to_others() {
     const MIB: u64 = 1 << 20;
     let mut scene = scene();
-    // 16 MiB are left, and 10 stay free.
+    // 16 MiB are free, of which 10 MiB are reserved.
     scene.store.location.space = |file| {
         let written = rustix::fs::fstat(file)?.st_size.cast_unsigned();
         Ok(Space { size_bytes: 100 * MIB, left_bytes: (16 * MIB).saturating_sub(written) })
@@ -282,7 +281,7 @@ async fn what_fills_a_store_leaves_room_to_others() {
     assert_eq!(fs::read_dir(scene.root.join(STATE_FOLDER)).unwrap().count(), 0, "a part was left");
     assert!(!scene.root.join("archives").exists());
     assert_eq!(archive(5).await.unwrap(), 5 * MIB);
-    // What is made of sealed disks is worth more: no etcd runs beside it.
+    // A sealed disk's snapshot may use the reserve, because etcd is no longer running.
     let all = scene.store.to_the_last_byte().unwrap();
     assert_eq!(all.put_stream(&key("archives/b"), &mut &bytes[..]).await.unwrap(), 20 * MIB);
 
