@@ -74,7 +74,7 @@ pub(crate) fn run(
     if names.iter().any(|name| name == "T5" || name == "T6") {
         parts::ensure(workspace, &[Part::Zstd])?;
     }
-    // In one go, so that both share what they are built from.
+    // Build both in one invocation, so that they share their compiled dependencies.
     program::run(cargo().args(["build", "--release", "--package", "e2d", "--package", "e2d-bench", "--bins"]))?;
     let mut arguments = names.clone();
     arguments.push(format!("--e2d={}", workspace.target.join("release/e2d")));
@@ -93,7 +93,7 @@ pub(crate) fn run(
     runtime.block_on(patiently(command))
 }
 
-/// Waits for the benchmarks, also when somebody stops them: they remove what they made.
+/// Runs `e2d-bench` and waits for it to exit, even after a signal, so that it can clean up.
 async fn patiently(mut command: tokio::process::Command) -> Result<ExitCode> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
@@ -104,7 +104,7 @@ async fn patiently(mut command: tokio::process::Command) -> Result<ExitCode> {
             status = child.wait() => {
                 return Ok(if status?.success() { ExitCode::SUCCESS } else { ExitCode::FAILURE });
             }
-            // A terminal tells the whole group; whoever tells this process alone means the benchmarks too.
+            // The terminal sends SIGINT to the whole process group. SIGTERM reaches only this process, so forward it.
             _ = interrupt.recv() => out::note("stopping; the machines and their data are removed"),
             _ = terminate.recv() => {
                 if let Some(pid) = pid {

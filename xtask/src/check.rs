@@ -21,13 +21,13 @@ use std::fmt;
 use std::process::{Command, ExitCode};
 use tree::Tree;
 
-/// One thing that is not as it should be.
+/// A problem that a check found.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Finding {
-    /// A file, with a line where there is one.
+    /// A path, followed by `:LINE` if the line is known.
     place: String,
     what: String,
-    /// A warning is printed, and fails nothing.
+    /// A warning is printed but does not fail the check.
     warning: bool,
 }
 
@@ -47,7 +47,7 @@ impl fmt::Display for Finding {
     }
 }
 
-/// Runs all checks and prints a line for each; the exit code tells whether all went well.
+/// Runs all checks and prints a line for each. Fails if any check failed.
 pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
     let failed = failures(workspace)?;
     if failed.is_empty() {
@@ -57,7 +57,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
     bail!("check failed: {}", failed.join(", "))
 }
 
-/// Runs all checks; the names of those that failed.
+/// Runs all checks, and returns the names of those that failed.
 pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     parts::ensure(workspace, &[Part::Protoc, Part::Systemd, Part::CargoDeny])?;
     let tree = Tree::read(&workspace.root)?;
@@ -86,7 +86,7 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     Ok(failed)
 }
 
-/// A cargo command over the whole workspace, with the committed lock file where a gate runs it.
+/// Returns a cargo command for the whole workspace, with `--locked` in CI.
 fn compile(verb: &[&str], rest: &[&str]) -> Command {
     let mut command = cargo();
     command.args(verb).args(["--quiet", "--workspace"]);
@@ -97,12 +97,12 @@ fn compile(verb: &[&str], rest: &[&str]) -> Command {
     command
 }
 
-/// A check that another program makes, in the open.
+/// Runs an external checker, which prints its own findings.
 fn says(command: &mut Command) -> Result<Vec<Finding>> {
     program::run(command).map(|()| Vec::new())
 }
 
-/// Prints what a check found, and tells whether nothing of it fails.
+/// Prints a check's findings and result, and returns whether it passed.
 fn is_well(name: &str, outcome: Result<Vec<Finding>>) -> bool {
     let findings = outcome.unwrap_or_else(|error| vec![Finding::new(name, format!("{error:#}"))]);
     for finding in &findings {

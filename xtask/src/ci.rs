@@ -11,7 +11,7 @@ use anyhow::Result;
 use std::process::ExitCode;
 use std::time::{Duration, Instant};
 
-/// Simulated worlds in each run.
+/// The number of simulator seeds per run.
 const SEEDS: u32 = 200;
 
 pub(crate) fn run(workspace: &Workspace) -> ExitCode {
@@ -28,7 +28,7 @@ pub(crate) fn run(workspace: &Workspace) -> ExitCode {
         times.push((name, start.elapsed(), outcome.failed == 0));
     };
     std::thread::scope(|scope| {
-        // On a new machine the programs that tests take are built meanwhile. What goes wrong with them, the tests say.
+        // Install the slow test dependencies in the background. The test step reports any failure to install them.
         scope.spawn(|| parts::ensure(workspace, &parts::COMPILED));
         step("check", &mut || {
             let failed = check::failures(workspace)?;

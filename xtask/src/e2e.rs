@@ -7,7 +7,7 @@ use crate::workspace::Workspace;
 use anyhow::{Result, bail};
 use std::process::ExitCode;
 
-/// The module of the stories that take minutes, and run on one version at a time.
+/// The nextest filter for the fault tests, which take minutes and run on one etcd version at a time.
 const LONG_STORIES: &str = "faults::";
 
 pub(crate) fn run(workspace: &Workspace, suite: &str, all_versions: bool, all_minors: bool) -> Result<ExitCode> {

@@ -7,7 +7,7 @@ use crate::workspace::Workspace;
 use anyhow::Result;
 use std::process::{Command, ExitCode};
 
-/// Files that our own programs write, and the program and arguments that print each. A test of the program says when one is old.
+/// Each generated file, and the command that prints it. The binaries' tests fail if one is out of date.
 const GENERATED: [(&str, [&str; 3]); 7] = [
     ("docs/reference/configuration.md", ["e2d", "generate", "reference"]),
     ("docs/reference/e2d.toml", ["e2d", "generate", "config"]),
@@ -23,7 +23,7 @@ pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
     let mut clippy = cargo();
     clippy.args(["clippy", "--fix", "--allow-dirty", "--allow-staged", "--quiet", "--workspace", "--all-targets"]);
     program::run(&mut clippy)?;
-    // After clippy: what it wrote is formatted too.
+    // Format after clippy, so that its fixes are formatted too.
     program::run(cargo().args(["fmt", "--all"]))?;
     build::binaries(&["e2d", "control-plane"])?;
     for (path, [binary, arguments @ ..]) in GENERATED {

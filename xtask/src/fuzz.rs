@@ -11,7 +11,8 @@ use anyhow::{Context as _, Result};
 use std::process::{Command, ExitCode};
 
 const PACKAGE: &str = "e2d-fuzz";
-/// Build scripts and macros are not instrumented: a named target keeps these flags from them.
+/// Returns the host's target triple. With an explicit `--target`, cargo does not instrument build scripts and
+/// procedural macros.
 fn platform() -> String {
     format!("{}-unknown-linux-gnu", std::env::consts::ARCH)
 }
@@ -27,7 +28,7 @@ const FLAGS: [&str; 8] = [
     "-Cllvm-args=-sanitizer-coverage-trace-compares",
 ];
 
-/// Runs one target for so many seconds. Its exit code is libFuzzer's: a finding fails.
+/// Fuzzes one target for `seconds`. Fails if libFuzzer finds a crash.
 pub(crate) fn run(workspace: &Workspace, target: &str, seconds: u32) -> Result<ExitCode> {
     let package = workspace.package(PACKAGE).with_context(|| format!("there is no package {PACKAGE}"))?;
     let corpus = package.folder().join("corpora").join(target);

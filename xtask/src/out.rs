@@ -2,12 +2,12 @@
 
 use std::io::Write;
 
-/// Prints a line of data.
+/// Prints a line to stdout.
 pub(crate) fn data(line: &str) {
     let _ = writeln!(std::io::stdout().lock(), "{line}");
 }
 
-/// Prints a line about what is going on.
+/// Prints a progress or diagnostic line to stderr.
 pub(crate) fn note(line: &str) {
     let _ = writeln!(std::io::stderr().lock(), "{line}");
 }

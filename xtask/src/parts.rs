@@ -89,12 +89,12 @@ pub(crate) enum EtcdVersion {
 }
 
 impl EtcdVersion {
-    /// All of them, oldest first.
+    /// All versions, oldest first.
     pub(crate) const ALL: [Self; 4] = [Self::V3_4, Self::V3_5, Self::V3_6, Self::V3_7];
-    /// What runs where nobody asks for another: the version that Kubernetes of today is shipped with.
+    /// The version that current Kubernetes releases ship with.
     pub(crate) const DEFAULT: Self = Self::V3_6;
 
-    /// `3.6`.
+    /// Returns the version as text, such as `3.6`.
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::V3_4 => "3.4",
@@ -104,7 +104,7 @@ impl EtcdVersion {
         }
     }
 
-    /// The part that installs it.
+    /// Returns the part that installs this version.
     pub(crate) fn part(self) -> Part {
         match self {
             Self::V3_4 => Part::Etcd34,
@@ -115,13 +115,12 @@ impl EtcdVersion {
     }
 }
 
-/// A part that is there: one row of the table.
+/// An installed part, as one row of the table that `cargo xtask parts` prints.
 pub(crate) struct Installed {
     pub(crate) name: String,
     pub(crate) version: String,
-    /// Where it is.
     pub(crate) path: String,
-    /// Who starts it, and how.
+    /// What uses the part, or the command to use it with.
     pub(crate) starts: &'static str,
 }
 
@@ -129,11 +128,7 @@ pub(crate) struct Installed {
 pub(crate) const COMPILED: [Part; 5] =
     [Part::CargoNextest, Part::KubernetesPrebuilt, Part::Etcd36, Part::Versitygw, Part::Helm];
 
-/// Installs what is missing of `parts`.
-///
-/// # Errors
-///
-/// One could not be installed: says what to do. Those before it are installed.
+/// Installs the missing `parts` in order, and stops at the first failure.
 pub(crate) fn ensure(workspace: &Workspace, parts: &[Part]) -> Result<Vec<Installed>> {
     parts.iter().map(|part| install(workspace, *part)).collect()
 }
@@ -227,7 +222,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
     }
 }
 
-/// Whether protoc finds the definitions of Protobuf's own types, which Debian packs apart from it.
+/// Whether `protoc` finds Protobuf's well-known types, which Debian ships in a separate package.
 fn has_own_types() -> bool {
     let compiles = || -> Result<()> {
         let folder = tempfile::tempdir()?;
@@ -240,21 +235,22 @@ fn has_own_types() -> bool {
     compiles().is_ok()
 }
 
-/// The line about its main module that Go wrote into a program. Built from a module, it does not know its own version.
+/// Returns the main module's line from a Go binary's build information. A binary that was built from a module does not
+/// report its own version.
 fn read_build(path: &camino::Utf8Path) -> Result<String> {
     let text = program::read(Command::new("go").args(["version", "-m", path.as_str()]))?;
     let module = text.lines().find(|line| line.trim_start().starts_with("mod"));
     Ok(module.unwrap_or_default().to_owned())
 }
 
-/// A row for a program of the system.
+/// Describes a system binary. `version` holds the arguments that make it print its version.
 fn on_path(program: &str, version: &[&str], starts: &'static str) -> Result<Installed> {
     let path = program::find(program).with_context(|| format!("{program} is not in PATH"))?;
     let text = program::read(Command::new(&path).args(version))?;
     Ok(Installed { name: program.into(), version: number(&text), path: path.into(), starts })
 }
 
-/// The first word of `text` that looks like a version.
+/// Returns the first word of `text` that looks like a version.
 fn number(text: &str) -> String {
     let words = text.split(|c: char| c.is_whitespace() || matches!(c, ',' | '(' | ')' | '-' | '~'));
     let plain = words.map(|word| word.strip_prefix('v').unwrap_or(word));
@@ -262,10 +258,10 @@ fn number(text: &str) -> String {
     versions.next().unwrap_or("unknown").to_owned()
 }
 
-/// `cargo xtask parts`: installs and prints a table. What cannot be installed is said, and does not keep
-/// the others from it.
+/// Runs `cargo xtask parts`: installs the parts and prints a table. A part that fails is reported, and the others are
+/// still installed.
 pub(crate) fn run(workspace: &Workspace, names: &[Part]) -> ExitCode {
-    // Older minors of Kubernetes take ten minutes each, and are for one suite alone.
+    // Skip the older Kubernetes minors by default: each takes ten minutes to build, and only one suite uses them.
     let is_old = |part: &Part| MINORS.iter().skip(1).any(|(minor, _)| minor == part);
     let all: Vec<Part> = Part::value_variants().iter().copied().filter(|part| !is_old(part)).collect();
     let parts = if names.is_empty() { &all } else { names };

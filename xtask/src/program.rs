@@ -6,23 +6,19 @@ use camino::Utf8PathBuf;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Command, Stdio};
 
-/// Cargo, the one that runs this.
+/// Returns a command for the cargo that started xtask.
 pub(crate) fn cargo() -> Command {
     Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
 }
 
-/// Where the program of that name is: in the folders of `PATH`, or where Debian keeps those of root.
+/// Searches `PATH`, `/usr/sbin` and `/sbin` for a binary.
 pub(crate) fn find(name: &str) -> Option<Utf8PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let folders = std::env::split_paths(&path).chain(["/usr/sbin".into(), "/sbin".into()]);
     folders.map(|folder| folder.join(name)).find(|file| file.is_file()).and_then(|file| file.try_into().ok())
 }
 
-/// Runs a program in the open, after naming it.
-///
-/// # Errors
-///
-/// It could not be started, or did not succeed.
+/// Prints a command line and runs it, with its output going to the terminal. Fails if the command does.
 pub(crate) fn run(command: &mut Command) -> Result<()> {
     out::note(&format!("$ {}", line(command)));
     let status = command.status().with_context(|| format!("cannot start `{}`", line(command)))?;
@@ -32,11 +28,7 @@ pub(crate) fn run(command: &mut Command) -> Result<()> {
     Ok(())
 }
 
-/// Runs a program for what it prints on stdout.
-///
-/// # Errors
-///
-/// It could not be started, did not succeed (with what it said on stderr), or did not print text.
+/// Runs a command and returns its stdout, which must be UTF-8. If the command fails, the error includes its stderr.
 pub(crate) fn read(command: &mut Command) -> Result<String> {
     let output = command.stdin(Stdio::null()).output().with_context(|| format!("cannot start `{}`", line(command)))?;
     if !output.status.success() {
@@ -46,11 +38,8 @@ pub(crate) fn read(command: &mut Command) -> Result<String> {
     String::from_utf8(output.stdout).with_context(|| format!("`{}` did not print text", line(command)))
 }
 
-/// Runs a program in the open, after naming it, and also returns what it printed.
-///
-/// # Errors
-///
-/// It could not be started. That it failed is told by the first value.
+/// Prints a command line and runs it, both showing and capturing its output. Returns whether it succeeded, and its
+/// stdout followed by its stderr. A non-zero exit status is not an error.
 pub(crate) fn watch(command: &mut Command) -> Result<(bool, String)> {
     out::note(&format!("$ {}", line(command)));
     let mut child = command
@@ -69,7 +58,7 @@ pub(crate) fn watch(command: &mut Command) -> Result<(bool, String)> {
     Ok((status.success(), first.unwrap_or_default() + &second.unwrap_or_default()))
 }
 
-/// Passes on line by line, and keeps all of it.
+/// Copies `from` to `to` line by line, and returns the copied text.
 fn copy(from: impl Read, mut to: impl Write) -> String {
     let mut all = String::new();
     for line in BufReader::new(from).split(b'\n').map_while(Result::ok) {
@@ -81,7 +70,7 @@ fn copy(from: impl Read, mut to: impl Write) -> String {
     all
 }
 
-/// A command as a person would type it.
+/// Formats a command as it would be typed in a shell.
 pub(crate) fn line(command: &Command) -> String {
     let words = std::iter::once(command.get_program()).chain(command.get_args());
     let words = words.map(|word| word.to_string_lossy()).enumerate().map(|(index, word)| match word.rsplit_once('/') {

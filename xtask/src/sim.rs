@@ -15,7 +15,7 @@ pub(crate) fn run(workspace: &Workspace, arguments: &[String]) -> Result<ExitCod
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs `seeds` worlds, and counts them.
+/// Runs the simulator with this many seeds, and returns how many passed and failed.
 pub(crate) fn worlds(workspace: &Workspace, seeds: u32) -> Result<Tally> {
     parts::ensure(workspace, &[Part::Protoc])?;
     let (ok, text) = program::watch(command(workspace)?.args(["--seeds", &seeds.to_string()]))?;
@@ -26,7 +26,8 @@ pub(crate) fn worlds(workspace: &Workspace, seeds: u32) -> Result<Tally> {
     Ok(tally)
 }
 
-/// The simulator, up to its own arguments. It is built as the tests build it, optimized where it counts.
+/// Builds the simulator and returns a command for it. It uses the same profile as the tests, which optimizes the
+/// CPU-heavy crates.
 fn command(workspace: &Workspace) -> Result<Command> {
     build::binaries(&[PROGRAM])?;
     Ok(Command::new(workspace.target.join("debug").join(PROGRAM)))

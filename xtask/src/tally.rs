@@ -11,11 +11,12 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    /// Adds up the closing lines in what cargo-nextest or `cargo test` printed.
+    /// Adds up the summary lines in the output of cargo-nextest or `cargo test`.
     ///
-    /// Nextest: `Summary [ 1.2s] 9/9 tests run: 7 passed (1 slow), 1 failed, 1 timed out, 2 skipped`.
-    /// Cargo: `test result: FAILED. 3 passed; 1 failed; 0 ignored; …`. Indented, such a line is what a test that
-    /// nextest has counted printed itself.
+    /// * Nextest: `Summary [ 1.2s] 9/9 tests run: 7 passed (1 slow), 1 failed, 1 timed out, 2 skipped`.
+    /// * Cargo: `test result: FAILED. 3 passed; 1 failed; 0 ignored; …`.
+    ///
+    /// An indented cargo line is ignored, because it is the output of a test that nextest has already counted.
     pub(crate) fn of(text: &str) -> Self {
         let mut tally = Self::default();
         for line in text.lines().map(without_colour) {
@@ -32,7 +33,8 @@ impl Tally {
         tally
     }
 
-    /// The last line of the form `3 passed, 1 failed`: how the simulator ends, and how we end.
+    /// Parses the last line of the form `3 passed, 1 failed`, which is the summary format of the simulator and of
+    /// xtask.
     pub(crate) fn of_closing_line(text: &str) -> Option<Self> {
         let is_plain = |line: &&str| line.ends_with(" failed") && line.split_once(" passed, ").is_some();
         text.lines().rev().find(is_plain).map(Self::of_counts)
@@ -53,7 +55,7 @@ impl Tally {
         tally
     }
 
-    /// Prints the line that people and gates read last.
+    /// Prints the final summary line, which CI reads.
     pub(crate) fn print(self) {
         out::data(&format!("{} passed, {} failed", self.passed, self.failed));
     }
@@ -66,7 +68,7 @@ impl AddAssign for Tally {
     }
 }
 
-/// Takes the terminal's colour sequences out of a line.
+/// Removes ANSI colour sequences from a line.
 fn without_colour(line: &str) -> String {
     let mut parts = line.split('\u{1b}');
     let mut plain = parts.next().unwrap_or_default().to_owned();

@@ -19,10 +19,10 @@ use std::process::ExitCode;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// How often the nodes are looked after and the table is drawn.
+/// How often the nodes are polled and the table is redrawn.
 const TICK: Duration = Duration::from_secs(1);
 
-/// What all nodes of this run share.
+/// Settings that all nodes of this run share.
 pub(super) struct Setting {
     e2d: Utf8PathBuf,
     etcd: Utf8PathBuf,
@@ -47,7 +47,8 @@ pub(crate) fn run(workspace: &Workspace, nodes: u8, etcd: Option<EtcdVersion>, k
     runtime.block_on(supervise(&setting))
 }
 
-/// Makes the folder, and the shared store in it, empty unless `keep`.
+/// Creates the state directory and the shared backup store in it. Deletes the previous run's state unless `keep` is
+/// set.
 fn prepare(folder: &Utf8Path, keep: bool) -> Result<()> {
     let left = node::processes_of(folder);
     if !left.is_empty() {
@@ -57,12 +58,12 @@ fn prepare(folder: &Utf8Path, keep: bool) -> Result<()> {
     if !keep && folder.exists() {
         fs_err::remove_dir_all(folder)?;
     }
-    // A store that an operator names must be there: one that is missing is not taken for an empty one.
+    // The store's directory must exist: e2d does not treat a missing store as an empty one.
     fs_err::create_dir_all(folder.join("store"))?;
     Ok(())
 }
 
-/// Starts the nodes, looks after them until a signal comes, and stops them.
+/// Starts the nodes, supervises them until SIGINT or SIGTERM, and then stops them.
 async fn supervise(setting: &Setting) -> Result<ExitCode> {
     let mut interrupt = signal(SignalKind::interrupt())?;
     let mut terminate = signal(SignalKind::terminate())?;
@@ -104,7 +105,7 @@ async fn supervise(setting: &Setting) -> Result<ExitCode> {
     outcome.map(|()| ExitCode::SUCCESS)
 }
 
-/// The terminal: redrawn in place, or printed anew when something changed.
+/// The status display. On a terminal it is redrawn in place; otherwise it is printed again whenever it changes.
 struct Screen {
     in_place: bool,
     last: String,
@@ -119,7 +120,7 @@ impl Screen {
         let rows: Vec<table::Row<'_>> = nodes.iter().map(Node::row).collect();
         let text = format!("{}\n{}", table::render(&rows), hints(setting, nodes));
         if self.in_place {
-            // To the top, then line by line over what stood there, then away with the rest.
+            // Move the cursor home, overwrite each line, and clear the rest of the screen.
             let lines = text.replace('\n', "\u{1b}[K\n");
             let _ = write!(std::io::stdout(), "\u{1b}[H{lines}\u{1b}[J").and_then(|()| std::io::stdout().flush());
         } else if text != self.last {
@@ -129,7 +130,7 @@ impl Screen {
     }
 }
 
-/// What a person may type, in another terminal.
+/// Returns example commands to run in another terminal.
 fn hints(setting: &Setting, nodes: &[Node]) -> String {
     let endpoints: Vec<String> = nodes.iter().map(Node::endpoint).collect();
     let mut hints = vec![

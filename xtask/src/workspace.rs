@@ -8,17 +8,17 @@ use serde::Deserialize;
 /// The workspace that this xtask was started in.
 #[derive(Debug)]
 pub(crate) struct Workspace {
-    /// The folder of the workspace's `Cargo.toml`.
+    /// The directory of the workspace's `Cargo.toml`.
     pub(crate) root: Utf8PathBuf,
-    /// Where cargo builds.
+    /// Cargo's target directory.
     pub(crate) target: Utf8PathBuf,
-    /// e2d's cache folder, shared by all checkouts: `E2D_CACHE`, else `~/.cache/e2d`.
+    /// The cache directory that all checkouts share: `E2D_CACHE`, else `$XDG_CACHE_HOME/e2d`, else `~/.cache/e2d`.
     pub(crate) cache: Utf8PathBuf,
     /// The packages of this workspace, without their dependencies.
     pub(crate) packages: Vec<Package>,
 }
 
-/// What cargo says about one package.
+/// A package in the output of `cargo metadata`.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Package {
     pub(crate) name: String,
@@ -26,13 +26,13 @@ pub(crate) struct Package {
     pub(crate) dependencies: Vec<Dependency>,
 }
 
-/// One line of a package's dependency tables.
+/// An entry in one of a package's dependency tables.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Dependency {
     pub(crate) name: String,
     /// `None`, `dev` or `build`.
     pub(crate) kind: Option<String>,
-    /// Set when it is a folder.
+    /// Set for a path dependency.
     pub(crate) path: Option<Utf8PathBuf>,
 }
 
@@ -44,13 +44,9 @@ struct Metadata {
 }
 
 impl Workspace {
-    /// Asks cargo.
-    ///
-    /// # Errors
-    ///
-    /// Not started by cargo, or the workspace cannot be read.
+    /// Reads the workspace with `cargo metadata`. Fails unless xtask was started by cargo.
     pub(crate) fn find() -> Result<Self> {
-        // Asked at run time: one build of xtask may serve several checkouts that share a target folder.
+        // Read the variable at run time, because checkouts that share a target directory may share one build of xtask.
         let own = std::env::var("CARGO_MANIFEST_DIR").context("start this as `cargo xtask`")?;
         let text = program::read(cargo().args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(own))?;
         let metadata: Metadata = serde_json::from_str(&text).context("cannot read what cargo metadata printed")?;
@@ -62,24 +58,22 @@ impl Workspace {
         })
     }
 
-    /// The folder of installed parts.
+    /// Returns the directory of the installed parts.
     pub(crate) fn parts(&self) -> Utf8PathBuf {
         self.cache.join("parts")
     }
 
-    /// The package of that name.
     pub(crate) fn package(&self, name: &str) -> Option<&Package> {
         self.packages.iter().find(|package| package.name == name)
     }
 
-    /// A path as the repository names it: without the workspace's folder.
+    /// Returns a path relative to the workspace root, or unchanged if it is outside the workspace.
     pub(crate) fn relative<'a>(&self, path: &'a Utf8Path) -> &'a Utf8Path {
         path.strip_prefix(&self.root).unwrap_or(path)
     }
 }
 
 impl Package {
-    /// The package's folder.
     pub(crate) fn folder(&self) -> &Utf8Path {
         self.manifest_path.parent().unwrap_or(&self.manifest_path)
     }
@@ -93,7 +87,8 @@ fn cache_folder(variable: impl Fn(&str) -> Option<String>) -> Result<Utf8PathBuf
         .context("no cache directory: set E2D_CACHE or HOME")
 }
 
-/// Whether a gate runs this: then nothing may be left out, and the lock file must be right.
+/// Whether xtask runs in CI. If so, no test may be skipped for a missing prerequisite, and `Cargo.lock` must be up to
+/// date.
 pub(crate) fn is_ci() -> bool {
     std::env::var("CI").is_ok_and(|value| !value.is_empty() && value != "false" && value != "0")
 }

@@ -12,7 +12,7 @@ use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::Arc;
 
-/// Where clients look for it.
+/// The STS endpoints that the mock serves.
 const HOSTS: [&str; 2] = ["sts.amazonaws.com", "sts.us-east-1.amazonaws.com"];
 /// The access key ID of session `ada` of role `admins`.
 pub const KEY: &str = "AKIAIOSFODNN7EXAMPLE";
@@ -21,11 +21,7 @@ pub const CA: &str = "/etc/ssl/certs/aws.pem";
 /// Temporary access key IDs have the form `ASIA_ROLE_SESSION`, so the mock needs no state.
 const TEMPORARY: &str = "ASIA_";
 
-/// Has a machine find it, for as long as the test runs.
-///
-/// # Errors
-///
-/// It cannot listen.
+/// Starts the mock inside `machine` for the rest of the test, and points the STS host names at it in `/etc/hosts`.
 pub fn serve(machine: &Machine) -> Result<()> {
     let now = Timestamp::now();
     let authority = Authority::create(&Name::new("AWS"), KeyType::EcdsaP256, now)?;
@@ -44,7 +40,7 @@ pub fn serve(machine: &Machine) -> Result<()> {
         door.enter()?;
         let listener = TcpListener::bind("127.0.0.1:443")?;
         for client in listener.incoming() {
-            // Whoever does not like the answer asks again.
+            // Clients retry failed requests.
             let _ = answer(client?, Arc::clone(&config));
         }
         Ok(())

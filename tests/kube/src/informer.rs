@@ -10,15 +10,11 @@ use kube::{Api, Client, Config};
 use std::collections::BTreeSet;
 use tokio_stream::StreamExt as _;
 
-/// It watches the `ConfigMaps` of the namespace `default` for as long as the test runs.
+/// Watches the `ConfigMaps` of the namespace `default` for the rest of the test.
 pub struct Informer(Store<ConfigMap>);
 
 impl Informer {
-    /// Begins to watch.
-    ///
-    /// # Errors
-    ///
-    /// There is no kubeconfig, or no way into the laptop's network.
+    /// Starts the watch in the laptop's network namespace.
     pub fn start(laptop: &Laptop) -> Result<Self> {
         let kubeconfig = Kubeconfig::read_from(laptop.place().kubeconfig())?;
         let (copy, writer) = reflector::store();
@@ -35,7 +31,7 @@ impl Informer {
         Ok(Self(copy))
     }
 
-    /// The names of those that it knows of.
+    /// Returns the names of the cached `ConfigMaps`.
     #[must_use]
     pub fn names(&self) -> BTreeSet<String> {
         self.0.state().iter().filter_map(|map| map.metadata.name.clone()).collect()

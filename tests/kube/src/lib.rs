@@ -19,13 +19,13 @@ use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, Process, Scratch, Signal
 use rustix::process::{Pid, kill_process};
 use std::process::{Command, Output, Stdio};
 
-/// The folder of a control plane whose owner names none, in that for programs' state.
+/// The default state directory of `control-plane local`, relative to `XDG_STATE_HOME`.
 const FOLDER: &str = "control-plane";
-/// An account without a name.
+/// A user and group ID that has no account.
 const ANYBODY: u32 = 4242;
 
-/// A laptop with a control plane on it: `control-plane local` as people type it, in a network namespace of its own, so that several tests may use
-/// the same ports.
+/// A simulated developer machine that runs `control-plane local`. It has its own network namespace, so that concurrent
+/// tests can use the same ports.
 #[derive(Debug)]
 pub struct Laptop {
     _plane: Plane,
@@ -36,11 +36,7 @@ pub struct Laptop {
 }
 
 impl Laptop {
-    /// One with the newest Kubernetes and nothing running.
-    ///
-    /// # Errors
-    ///
-    /// A program is missing, or this is not root.
+    /// Creates the environment without starting a control plane. Requires root.
     pub fn new(test: &str) -> Result<Self> {
         let parts = Parts::locate()?;
         let own = Parts::e2d()?;
@@ -51,27 +47,20 @@ impl Laptop {
         Ok(Self { _plane: plane, network: Network::new(1)?, scratch, programs, is_root: true })
     }
 
-    /// Its owner is not root, and may read the programs wherever they are.
-    ///
-    /// # Errors
-    ///
-    /// Its folder cannot be given away.
+    /// Makes [`Laptop::local`] run as a non-root user, with `CAP_DAC_READ_SEARCH` so that it can read the binaries
+    /// wherever they are.
     pub fn of_anybody(self) -> Result<Self> {
         std::os::unix::fs::chown(self.scratch.path(), Some(ANYBODY), Some(ANYBODY))?;
         Ok(Self { is_root: false, ..self })
     }
 
-    /// The folder of the control plane.
+    /// Returns the control plane's state directory.
     #[must_use]
     pub fn place(&self) -> Place {
         Place(self.scratch.path().join(FOLDER))
     }
 
-    /// Runs `control-plane local` with these arguments, and returns what it printed.
-    ///
-    /// # Errors
-    ///
-    /// It failed: says how.
+    /// Runs `control-plane local` with these arguments, and returns its standard output.
     pub fn local(&self, arguments: &[&str]) -> Result<String> {
         let program = self.programs[0].join("control-plane");
         let node = self.network.node(1);
@@ -88,10 +77,6 @@ impl Laptop {
     }
 
     /// Runs a shell script with the binaries in `PATH`, and returns its standard output and standard error.
-    ///
-    /// # Errors
-    ///
-    /// One failed: says how.
     pub fn types(&self, commands: &str) -> Result<[String; 2]> {
         let mut shell = self.network.node(1).command("bash");
         let folders = self.programs.iter().map(|folder| folder.as_str().to_owned());
@@ -100,10 +85,6 @@ impl Laptop {
     }
 
     /// Starts a control plane and waits until it is ready.
-    ///
-    /// # Errors
-    ///
-    /// As [`Laptop::local`].
     pub fn up(&self, controllers: u8) -> Result<String> {
         let controllers = controllers.to_string();
         let programs = self.programs.iter().flat_map(|folder| ["--programs", folder.as_str()]);
@@ -111,32 +92,20 @@ impl Laptop {
     }
 
     /// Runs `kubectl` as the administrator.
-    ///
-    /// # Errors
-    ///
-    /// It failed: says how.
     pub fn kubectl(&self, arguments: &[&str]) -> Result<String> {
         let mut kubectl = self.network.node(1).command(self.programs[1].join("kubectl"));
         kubectl.env("KUBECONFIG", self.place().kubeconfig()).args(arguments);
         said(&mut kubectl)
     }
 
-    /// Applies an object, written as JSON.
-    ///
-    /// # Errors
-    ///
-    /// As [`Laptop::kubectl`].
+    /// Applies a Kubernetes object given as JSON.
     pub fn apply(&self, object: &str) -> Result<String> {
         let file = self.scratch.path().join("object.json");
         fs_err::write(&file, object)?;
         self.kubectl(&["apply", "-f", file.as_str()])
     }
 
-    /// Runs a story on a thread of its own, in the laptop's network.
-    ///
-    /// # Errors
-    ///
-    /// There is no way into it.
+    /// Runs a closure on a background thread in the laptop's network namespace. Its result is discarded.
     pub fn run_inside(&self, story: impl FnOnce() -> Result<()> + Send + 'static) -> Result<()> {
         let door = self.network.node(1).door()?;
         std::thread::spawn(move || -> Result<()> {
@@ -146,22 +115,15 @@ impl Laptop {
         Ok(())
     }
 
-    /// Begins to watch objects as people do, with `kubectl`.
-    ///
-    /// # Errors
-    ///
-    /// It cannot be started.
+    /// Starts `kubectl get --watch` for a resource type.
     pub fn watch(&self, resource: &str) -> Result<Process> {
         let mut kubectl = self.network.node(1).command(self.programs[1].join("kubectl"));
         kubectl.env("KUBECONFIG", self.place().kubeconfig()).args(["get", resource, "--watch", "--output=name"]);
         Process::spawn("kubectl", &mut kubectl, &self.scratch.path().join("watch"))
     }
 
-    /// Tells one e2d after the other something, until one does it: some things are only done beside etcd's leader.
-    ///
-    /// # Errors
-    ///
-    /// None did it: says what the last said.
+    /// Runs an `e2d` command on each controller in turn until it succeeds, because some commands work only on the node
+    /// of etcd's leader. If it fails on all of them, returns the last error.
     pub fn tell_e2d(&self, arguments: &[&str]) -> Result<()> {
         let mut outcome = Err(anyhow::anyhow!("there are no controllers"));
         for controller in self.picture()?.controllers {
@@ -175,11 +137,7 @@ impl Laptop {
         outcome
     }
 
-    /// Kills the process that looks after the control plane, and nothing else.
-    ///
-    /// # Errors
-    ///
-    /// There is none.
+    /// Sends SIGKILL to the supervisor process of `control-plane local`, and to no other process.
     pub fn lose_supervisor(&self) -> Result<()> {
         let own = format!("local\0tend\0--folder\0{}\0", self.place().0);
         for entry in fs_err::read_dir("/proc")? {
@@ -193,11 +151,7 @@ impl Laptop {
         bail!("nobody looks after it")
     }
 
-    /// Sends a signal to everything that runs on some controllers. Killed programs are started again.
-    ///
-    /// # Errors
-    ///
-    /// A program of them does not run.
+    /// Sends a signal to every process on the given controllers. The supervisor restarts killed components.
     pub fn signal(&self, numbers: &[u8], signal: Signal) -> Result<()> {
         let mut pids = Vec::new();
         for controller in self.picture()?.controllers.iter().filter(|controller| numbers.contains(&controller.number)) {
@@ -210,11 +164,9 @@ impl Laptop {
         send(&pids, signal)
     }
 
-    /// Loses every etcd with its disk, under API servers that run on. Nothing of what `last` does is backed up.
+    /// Kills every e2d and etcd and deletes their data, while the API servers keep running.
     ///
-    /// # Errors
-    ///
-    /// Something of it does not run, or `last` failed.
+    /// Before that, `last` runs while all e2d processes are frozen, so its writes are never backed up.
     pub fn lose_etcd(&self, last: impl FnOnce() -> Result<()>) -> Result<()> {
         let picture = self.picture()?;
         let programs = picture.controllers.iter().flat_map(|controller| &controller.programs);
@@ -234,20 +186,12 @@ impl Laptop {
         send(&all, Signal::KILL)
     }
 
-    /// How everything is, as the supervisor sees it.
-    ///
-    /// # Errors
-    ///
-    /// There is no control plane.
+    /// Returns the status that the supervisor last published.
     pub fn picture(&self) -> Result<Picture> {
         self.place().read(PICTURE)?.context("no supervisor has written anything")
     }
 
-    /// A program of the parts, on the machine of a controller.
-    ///
-    /// # Errors
-    ///
-    /// The controller does not run.
+    /// Returns a command that runs in the network namespace of a controller, which must be running.
     pub fn on_controller(&self, number: u8, program: &str) -> Result<Command> {
         let picture = self.picture()?;
         let controller = picture.controllers.iter().find(|controller| controller.number == number);
@@ -255,20 +199,17 @@ impl Laptop {
         let pid = pid.with_context(|| format!("controller {number} does not run"))?;
         let mut command = Command::new("nsenter");
         command.arg(format!("--net=/proc/{pid}/ns/net")).arg("--");
-        // One of the parts, else one of the system.
+        // Prefer the binaries under test, and fall back to `PATH`.
         let own = self.programs.iter().map(|folder| folder.join(program)).find(|program| program.is_file());
         command.arg(own.unwrap_or_else(|| program.into()));
         Ok(command)
     }
 
-    /// Ends a test that went well: nothing may run any more, and e2d may have complained of nothing but what `gate` allows.
-    ///
-    /// # Errors
-    ///
-    /// Names each complaint.
+    /// Finishes a successful test. Fails if a log has a warning or error that `gate` does not allow. The control plane
+    /// must already be stopped.
     pub fn passed(self, gate: &LogGate) -> Result<()> {
         let logs = self.place().0.join("logs");
-        // Its owner may have deleted everything.
+        // `down --delete` removes the state directory.
         if self.place().0.exists() {
             let logs = logs.read_dir_utf8()?.filter_map(|entry| Some(entry.ok()?.into_path()));
             gate.check(logs.filter(|path| path.as_str().ends_with("-e2d.log")))?;
@@ -285,7 +226,7 @@ fn send(pids: &[u32], signal: Signal) -> Result<()> {
     Ok(())
 }
 
-/// What `control-plane local up` started runs on when a test fails, so it is ended here.
+/// Runs `control-plane local down` when dropped, because the control plane would otherwise outlive a failed test.
 #[derive(Debug)]
 struct Plane {
     program: Utf8PathBuf,
@@ -295,17 +236,13 @@ struct Plane {
 impl Drop for Plane {
     fn drop(&mut self) {
         if is_running(&Place(self.folder.clone())).unwrap_or(false) {
-            // The test has failed already.
+            // The test has already failed, so ignore errors.
             let _ = said(Command::new(&self.program).args(["local", "down", "--folder", self.folder.as_str()]));
         }
     }
 }
 
-/// Runs a command to its end, and returns what it printed.
-///
-/// # Errors
-///
-/// It failed: says how.
+/// Runs a command and returns its standard output. If the command fails, the error includes its status and output.
 pub fn said(command: &mut Command) -> Result<String> {
     capture(command).map(|[stdout, _]| stdout)
 }
@@ -321,7 +258,7 @@ fn capture(command: &mut Command) -> Result<[String; 2]> {
     Ok([stdout, stderr])
 }
 
-/// Says what was measured, for whoever runs the test with `--success-output immediate`.
+/// Prints a measurement. To see it for a passing test, run nextest with `--success-output immediate`.
 #[expect(clippy::print_stderr, reason = "figures are for people")]
 pub fn measured(what: &str, value: &dyn std::fmt::Debug) {
     eprintln!("measured: {what}: {value:?}");

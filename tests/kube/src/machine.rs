@@ -13,7 +13,7 @@ const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/machine.sh");
 const UNITS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/systemd");
 const STARTS_WITHIN: Duration = Duration::from_secs(30);
 
-/// The machine. It ends with the value.
+/// A running test machine. Dropping it kills the machine.
 #[derive(Debug)]
 pub struct Machine {
     journal: Journal,
@@ -25,21 +25,13 @@ pub struct Machine {
 }
 
 impl Machine {
-    /// Starts as many as that, which reach each other.
-    ///
-    /// # Errors
-    ///
-    /// A program is missing, this is not root, or something on one of them fails.
+    /// Starts this many machines on one network. Requires root.
     pub fn start_all(test: &str, machines: u8) -> Result<Vec<Self>> {
         let network = Arc::new(Network::new(machines)?);
         (1..=machines).map(|number| Self::start(test, &network, number)).collect()
     }
 
     /// Starts a machine that has etcd in `/usr/local/bin`, and nothing from this repository.
-    ///
-    /// # Errors
-    ///
-    /// As [`Machine::start_all`].
     pub fn start_clean(test: &str) -> Result<Self> {
         let etcd = Parts::locate()?.etcd(EtcdVersion::DEFAULT)?;
         Self::boot(Scratch::new(test)?, &Arc::new(Network::new(1)?), 1, &[format!("{etcd}:/usr/local/bin")])
@@ -86,7 +78,7 @@ impl Machine {
         machine.args(&words[1..]);
         let process = scratch.spawn("machine", &mut machine)?;
         let leader = wait_for(STARTS_WITHIN, "the machine's first process", || {
-            // unshare, which became systemd-nspawn's parent, and the one that it started.
+            // The child of `unshare` is `systemd-nspawn`, whose child becomes systemd.
             let leader = only_child(only_child(process.pid())?)?;
             let name = fs_err::read_to_string(format!("/proc/{leader}/comm"))?;
             ensure!(name == "systemd\n", "it is still {name}");
@@ -99,68 +91,50 @@ impl Machine {
         Ok(machine)
     }
 
-    /// A program on the machine, as root.
+    /// Returns a command that runs as root on the machine.
     #[must_use]
     pub fn command(&self, program: &str) -> Command {
         inside(self.journal.leader, program)
     }
 
-    /// Runs a program on the machine, and returns what it printed.
-    ///
-    /// # Errors
-    ///
-    /// It failed: says how.
+    /// Runs a command on the machine, and returns its standard output.
     pub fn said(&self, program: &str, arguments: &[&str]) -> Result<String> {
         said(self.command(program).args(arguments))
     }
 
-    /// Types a block of a runbook there, with these variables.
-    ///
-    /// # Errors
-    ///
-    /// A command of it failed: says how.
+    /// Runs a shell script, such as a runbook block, on the machine with these environment variables. Returns its
+    /// standard output.
     pub fn types(&self, block: &str, variables: &[(&str, &str)]) -> Result<String> {
         let mut shell = self.command("sh");
         said(shell.args(["-euc", block]).envs(variables.iter().copied()))
     }
 
-    /// Where a file of the machine is on this one.
+    /// Returns the host path of a file on the machine.
     #[must_use]
     pub fn file(&self, path: &str) -> Utf8PathBuf {
         Utf8PathBuf::from(format!("/proc/{}/root{path}", self.journal.leader))
     }
 
-    /// Writes a file of the machine, and the folders that it is in.
-    ///
-    /// # Errors
-    ///
-    /// It cannot be written.
+    /// Writes a file on the machine, and creates its parent directories.
     pub fn write(&self, path: &str, text: &str) -> Result<()> {
         let path = self.file(path);
         fs_err::create_dir_all(path.parent().context("a file is in a folder")?)?;
         Ok(fs_err::write(path, text)?)
     }
 
-    /// Its address.
+    /// Returns the machine's IP address.
     #[must_use]
     pub fn address(&self) -> String {
         self.network.node(self.number).address().to_string()
     }
 
-    /// The way into its network.
-    ///
-    /// # Errors
-    ///
-    /// There is none.
+    /// Returns a handle with which a thread can enter the machine's network namespace.
     pub fn door(&self) -> Result<Door> {
         Ok(self.network.node(self.number).door()?)
     }
 
-    /// Ends a test that went well.
-    ///
-    /// # Errors
-    ///
-    /// It cannot be ended.
+    /// Finishes a successful test: kills the machine without printing its journal, and removes its cgroups and
+    /// directory.
     pub fn passed(self) -> Result<()> {
         let Self { mut journal, mut process, scratch, _groups: groups, .. } = self;
         journal.is_told = false;
@@ -176,10 +150,11 @@ fn inside(leader: u32, program: &str) -> Command {
     command
 }
 
-/// A machine's journal, whose end is told before the machine ends, unless its test went well.
+/// Prints the last lines of a machine's journal when dropped, unless the test passed. It must be dropped before the
+/// machine is killed.
 #[derive(Debug)]
 struct Journal {
-    /// The first process of its systemd, as this machine counts it.
+    /// The host PID of the machine's systemd.
     leader: u32,
     is_told: bool,
 }
@@ -211,7 +186,7 @@ impl Drop for Cgroups {
             let all = Utf8Path::new("/sys/fs/cgroup").read_dir_utf8().into_iter().flatten().flatten();
             all.map(|entry| entry.path().join(&self.0)).filter(|folder| folder.exists()).collect::<Vec<_>>()
         };
-        // Those of processes that are just being killed are not empty yet.
+        // A cgroup cannot be removed until its killed processes have exited.
         let _ = wait_for(STARTS_WITHIN, "its groups to be empty", || {
             for folder in folders() {
                 remove_group(&folder);
@@ -226,22 +201,18 @@ fn remove_group(folder: &Utf8Path) {
     for entry in folder.read_dir_utf8().into_iter().flatten().flatten().filter(|entry| entry.path().is_dir()) {
         remove_group(entry.path());
     }
-    // It may not be empty yet.
+    // This fails while the cgroup still has processes. The caller retries.
     let _ = std::fs::remove_dir(folder);
 }
 
-/// The one child of a process, as this machine counts.
-///
-/// # Errors
-///
-/// It has none, or several, or is gone.
+/// Returns the host PID of a process's child. Fails unless there is exactly one.
 pub fn only_child(pid: u32) -> Result<u32> {
     let children = children(pid)?;
     ensure!(children.len() == 1, "the children of {pid}: {children:?}");
     Ok(children[0])
 }
 
-/// What an image brings: users, groups that may be written to, a way out, and a network for Pods.
+/// Completes the machine's setup: remounts the cgroups writable, adds a default route, and imports the busybox image.
 const PREPARE: &str = "set -e
     for group in /sys/fs/cgroup/*/; do mount -o remount,rw,bind $group; done
     ip route add default via 10.77.0.254 2>/dev/null || true
@@ -249,10 +220,11 @@ const PREPARE: &str = "set -e
 const NETWORK: &str = r#"{"cniVersion": "0.4.0", "name": "pods", "plugins": [
     {"type": "ptp", "ipam": {"type": "host-local", "subnet": "10.88.0.0/24"}}]}"#;
 
-/// This machine is in no cloud. The authenticator would ask for the cloud's region for a quarter of a minute at each start.
+/// The machine has no IMDS. Without this drop-in, `aws-iam-authenticator` spends 15 s querying it for the region at
+/// each start.
 const NO_CLOUD: &str = "[Service]\nEnvironment=AWS_EC2_METADATA_DISABLED=true\n";
 
-/// Puts files where an image has them, on the disk of a machine that does not run yet.
+/// Installs the units and configuration files of a controller's image on the machine's disk, before it boots.
 fn install_units(scratch: &Scratch) -> Result<()> {
     let disk = scratch.path().join("upper");
     let [units, users, settings, network] =

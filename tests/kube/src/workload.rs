@@ -5,37 +5,26 @@ use anyhow::{Result, ensure};
 
 const NODE: &str = r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "object"}}"#;
 const ROOM: &str = r#"{"status": {"capacity": {"pods": "50"}, "allocatable": {"pods": "50"}}}"#;
-/// Its Pods take any Node as it is.
+/// Its Pods tolerate every taint.
 const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
     "replicas": 2, "selector": {"matchLabels": {"app": "web"}}, "template": {"metadata": {"labels": {"app": "web"}},
     "spec": {"tolerations": [{"operator": "Exists"}], "containers": [{"name": "web", "image": "web"}]}}}}"#;
 
 impl Laptop {
-    /// Asks for a Deployment of two Pods, and a Node for them.
-    ///
-    /// # Errors
-    ///
-    /// As [`Laptop::kubectl`].
+    /// Creates a Deployment with two replicas, and a fake Node to schedule them on.
     pub fn deploy(&self) -> Result<()> {
         self.apply(NODE)?;
         self.kubectl(&["patch", "node", "object", "--subresource=status", "--patch", ROOM])?;
         self.apply(DEPLOYMENT).map(drop)
     }
 
-    /// Asks for another number of Pods.
-    ///
-    /// # Errors
-    ///
-    /// As [`Laptop::kubectl`].
+    /// Scales the Deployment to `pods` replicas.
     pub fn scale(&self, pods: usize) -> Result<()> {
         self.kubectl(&["scale", "deployment", "web", &format!("--replicas={pods}")]).map(drop)
     }
 
-    /// Whether that many Pods exist and have a Node: the controller manager and the scheduler did their work.
-    ///
-    /// # Errors
-    ///
-    /// There are more or fewer: says where they are.
+    /// Fails unless exactly `pods` Pods are bound to a Node, which shows that the controller manager and the scheduler
+    /// work.
     pub fn has_bound(&self, pods: usize) -> Result<()> {
         let said = self.kubectl(&["get", "pods", "-o", "jsonpath={.items[*].spec.nodeName}"])?;
         ensure!(said.split_whitespace().count() == pods, "Pods are bound to {said:?}");

@@ -13,11 +13,11 @@ use std::time::Duration;
 
 /// Name of the cluster in the cluster file.
 pub const CLUSTER: &str = "test";
-/// Its Service range.
+/// The cluster's Service CIDR.
 pub const SERVICE_CIDR: &str = "10.96.0.0/16";
 pub(crate) const FILE: &str = "clusters.yaml";
 
-/// What instances run.
+/// What the account's EC2 instances run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Machines {
     /// Nothing. Termination hooks time out at once.
@@ -26,17 +26,17 @@ pub enum Machines {
     Real,
 }
 
-/// The account. Dropping it kills every instance, and keeps the logs.
+/// An emulated AWS account. Dropping it kills every instance, and keeps the logs.
 pub struct Account {
-    /// The emulator.
+    /// The AWS emulator.
     pub cloud: Cloud,
-    /// Id of the VPC, `10.77.0.0/24`.
+    /// ID of the VPC, whose CIDR is `10.77.0.0/24`.
     pub vpc: String,
     /// Private subnets in zones `a` to `e`.
     pub subnets: Vec<String>,
     /// The route table of each subnet.
     pub route_tables: Vec<String>,
-    /// Id of the stock image.
+    /// ID of the stock image.
     pub ami: String,
     pub(crate) binary: camino::Utf8PathBuf,
     environment: Vec<(&'static str, String)>,
@@ -125,7 +125,8 @@ impl Account {
         Ok(fs_err::write(path, format!("{file:#}\n"))?)
     }
 
-    /// A command on the operator's machine. The child's process id is the program's own.
+    /// Returns a command that runs on the operator's machine. The wrapper uses `exec`, so the child's PID is that of
+    /// `program`.
     pub fn command(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new("sh");
         command.arg(self.path().join("enter")).arg(program);

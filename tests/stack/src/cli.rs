@@ -1,4 +1,4 @@
-//! Runs `control-plane` on the operator's machine, to its end or until it is killed.
+//! Runs `control-plane` on the operator's machine, to completion or until it is killed.
 
 use crate::account::{Account, FILE};
 use anyhow::{Result, ensure};
@@ -18,7 +18,7 @@ pub enum Point<'a> {
     Request(&'a str),
     /// The nth mutating request, counted from 1.
     Write(usize),
-    /// Shortly after it prints this text.
+    /// Shortly after the command prints this text.
     Line(&'a str),
 }
 
@@ -27,9 +27,7 @@ pub enum Point<'a> {
 pub struct Run {
     /// Exit code; `None` if it was killed.
     pub code: Option<i32>,
-    /// Standard output.
     pub stdout: String,
-    /// Standard error.
     pub stderr: String,
 }
 
@@ -51,7 +49,7 @@ impl Account {
         command
     }
 
-    /// Runs a command to its end.
+    /// Runs a command to completion.
     pub fn run(&self, arguments: &[&str]) -> Result<Run> {
         self.run_until(arguments, |_| false)
     }
@@ -85,7 +83,8 @@ impl Account {
         run
     }
 
-    /// The output goes to files in `commands`, where it can be followed.
+    /// Runs a command until it exits or `should_kill` returns true. Its output goes to files in the `commands`
+    /// directory, where it can be tailed.
     fn run_until(&self, arguments: &[&str], should_kill: impl Fn(&Run) -> bool) -> Result<Run> {
         static SERIAL: AtomicUsize = AtomicUsize::new(1);
         let name = format!("{:03}-{}", SERIAL.fetch_add(1, Ordering::Relaxed), arguments[0]);

@@ -1,4 +1,4 @@
-//! Evaluates the generated IAM policies with an independent simulator, the `iam-simulate` part.
+//! Evaluates the generated IAM policies with an independent simulator, `iam-simulate`.
 
 use anyhow::{Context, Result, bail, ensure};
 use e2d_testkit::Parts;

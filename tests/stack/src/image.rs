@@ -43,7 +43,7 @@ pub(crate) fn systemd(directory: &Utf8Path) -> Result<Image> {
     mounts.push(format!("{}:/usr/bin/{AUTHENTICATOR}", parts.program(AUTHENTICATOR)?));
     let cgroups = Mutex::new(Vec::new());
     Ok(Box::new(move |host| {
-        // Outside the disk, so that it survives termination.
+        // Keep the journal outside the disk, so that it survives termination.
         let journal = host.disk.with_extension("journal");
         if !journal.exists() {
             fs_err::create_dir(&journal)?;

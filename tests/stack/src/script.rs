@@ -1,4 +1,4 @@
-//! The shell scripts through which tests and people enter the test cloud.
+//! Shell scripts that run commands inside the test cloud, for tests and for manual use.
 
 use anyhow::Result;
 use camino::Utf8Path;
@@ -12,7 +12,8 @@ pub(crate) fn write_executable(path: &Utf8Path, content: impl AsRef<[u8]>) -> Re
     Ok(fs_err::set_permissions(path, Permissions::from_mode(0o755))?)
 }
 
-/// The whole environment of the operator's machine, which therefore has no real AWS credentials.
+/// Returns the complete environment of the operator's machine. Nothing else is inherited, so no real AWS credentials
+/// leak in.
 pub(crate) fn environment(directory: &Utf8Path) -> Result<Vec<(&'static str, String)>> {
     let parts = Parts::locate()?;
     let tools = [parts.kubernetes(), parts.program("aws-iam-authenticator").map(|path| path.with_file_name(""))];

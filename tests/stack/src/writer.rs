@@ -20,7 +20,7 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
 /// The writes that were acknowledged during an operation.
 #[derive(Debug)]
 pub struct Writes {
-    /// Names of the objects.
+    /// Names of the `ConfigMaps` that were created.
     pub acknowledged: Vec<String>,
     /// The longest time without an acknowledgement.
     pub longest_gap: Duration,
@@ -87,7 +87,7 @@ async fn write(kubeconfig: Kubeconfig, addresses: &[Ipv4Addr], acks: Sender<(Str
             metadata: ObjectMeta { name: Some(name.clone()), ..ObjectMeta::default() },
             ..ConfigMap::default()
         };
-        // A write that fails or times out promises nothing.
+        // A write that fails or times out is not recorded, because it may or may not have been committed.
         tokio::spawn(tokio::time::timeout(WRITE_TIMEOUT, async move {
             server.create(&PostParams::default(), &object).await?;
             anyhow::Ok(acks.send((name, Instant::now()))?)

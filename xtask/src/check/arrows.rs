@@ -17,7 +17,7 @@ enum Layer {
     Xtask,
 }
 
-/// The layer of the package in `folder`.
+/// Returns the layer of the package in `folder`, a path relative to the workspace root.
 fn layer(folder: &str) -> Option<Layer> {
     Some(match folder {
         "e2d/commit" | "e2d/core" | "e2d/support" => Layer::Core,
@@ -42,7 +42,7 @@ fn layer(folder: &str) -> Option<Layer> {
     })
 }
 
-/// Whether the package in `from` may depend on the one in `to`, and if not, why.
+/// Checks that the package in directory `from` may depend on the one in `to`. `dev` marks a dev-dependency.
 fn judge(from: &str, to: &str, dev: bool) -> Result<(), String> {
     let known = |folder| layer(folder).ok_or_else(|| format!("{folder} has no layer: give it one in xtask"));
     let allowed = match (known(from)?, known(to)?) {
@@ -78,7 +78,7 @@ pub(super) fn check(workspace: &Workspace) -> Vec<Finding> {
     findings
 }
 
-/// The folders that a package depends on, and whether only its tests do.
+/// Returns the directory of each path dependency of a package, and whether it is a dev-dependency.
 fn arrows(package: &Package) -> impl Iterator<Item = (&Utf8Path, bool)> {
     let ours = package.dependencies.iter().filter(|dependency| dependency.name != package.name);
     ours.filter_map(|dependency| Some((dependency.path.as_deref()?, dependency.kind.as_deref() == Some("dev"))))

@@ -49,7 +49,7 @@ pub(super) fn check(tree: &Tree) -> Vec<Finding> {
     findings
 }
 
-/// The tests that a line names.
+/// Returns the path and name of each test that a line refers to.
 fn tests(line: &str) -> impl Iterator<Item = (&str, &str)> {
     line.split('`').skip(1).step_by(2).filter_map(|code| code.split_once(".rs::").map(|_| code)).filter_map(|code| {
         let (path, name) = code.split_once("::")?;
@@ -61,24 +61,24 @@ fn exists(tree: &Tree, path: &str, name: &str) -> Result<(), String> {
     let Some(file) = tree.file(path) else {
         return Err(format!("{path} does not exist"));
     };
-    // A test inside a module may be named with it.
+    // The name may be qualified with an inline module.
     let name = name.rsplit("::").next().unwrap_or(name);
     let declared = file.text.lines().any(|line| {
         let rest = line.split_once(&format!("fn {name}")).map(|(_, rest)| rest);
-        // A macro that makes tests of a table has a line `name: …;` for each.
+        // Macros that generate tests from a table declare each one as `name: …;`.
         let listed = line.trim().strip_prefix(name).is_some_and(|rest| rest.starts_with(": ") && rest.ends_with(';'));
         listed || rest.is_some_and(|rest| rest.starts_with('(') || rest.starts_with('<'))
     });
     if declared { Ok(()) } else { Err(format!("{path} has no `fn {name}`")) }
 }
 
-/// The first cell of a table row; nothing of any other line.
+/// Returns the first cell of a table row, or an empty string for any other line.
 fn first_cell(line: &str) -> &str {
     let row = line.trim_start().strip_prefix('|').unwrap_or_default();
     row.split_once('|').map_or("", |(cell, _)| cell)
 }
 
-/// The numbers of the promises that `text` names: `S1`, not `AS1`, `S3s` or `S1x`.
+/// Returns the numbers of the guarantees that `text` mentions. `S1` matches, but `AS1`, `S3s` and `S1x` do not.
 fn promises(text: &str) -> impl Iterator<Item = u32> {
     let words = text.split(|c: char| !c.is_alphanumeric());
     words.filter_map(|word| word.strip_prefix('S')?.parse().ok())
@@ -94,7 +94,7 @@ mod tests {
         check(&tree).iter().map(ToString::to_string).collect()
     }
 
-    /// All but the promises named.
+    /// Returns an "Untested" section that lists every guarantee except those in `but`.
     fn rest(but: &[u32]) -> String {
         let rest: Vec<String> =
             (1..=LAST).filter(|promise| !but.contains(promise)).map(|promise| format!("S{promise}")).collect();

@@ -1,7 +1,7 @@
 //! Limits source files to 700 lines, excluding tests.
 //!
-//! Lines in a `#[cfg(test)]` item at the file's own level do not count, nor do files in a package's
-//! `tests` folder. Relies on rustfmt: an item ends with a brace in its first column.
+//! Top-level `#[cfg(test)]` items and files in a package's `tests` directory do not count. This relies on rustfmt,
+//! which puts the closing brace of a top-level item in the first column.
 
 use super::Finding;
 use super::tree::{SourceFile, Tree};
@@ -28,7 +28,7 @@ fn judge(file: &SourceFile) -> Option<Finding> {
 /// Whether the whole file is a test: `PACKAGE/tests/….rs`, or a module named `tests`.
 fn is_test(file: &SourceFile) -> bool {
     let parts: Vec<&str> = file.path.components().map(|part| part.as_str()).collect();
-    // The top folder `tests` holds packages, not tests.
+    // The top-level `tests` directory holds packages, whose sources do count.
     parts.iter().skip(1).any(|part| *part == "tests") || file.path.file_name() == Some("tests.rs")
 }
 
@@ -42,7 +42,7 @@ fn lines_without_tests(text: &str) -> usize {
         if !in_test {
             count += 1;
         }
-        // The end of the item: its closing brace, or an item of one line (`mod tests;`).
+        // The item ends with its closing brace, or is a single line such as `mod tests;`.
         if in_test && (line == "}" || (line.ends_with(';') && !line.starts_with(' '))) {
             in_test = false;
         }

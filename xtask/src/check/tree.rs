@@ -5,7 +5,6 @@ use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
-/// One text file.
 #[derive(Debug)]
 pub(super) struct SourceFile {
     /// Relative to the repository.
@@ -20,7 +19,7 @@ pub(super) struct Tree {
 }
 
 impl Tree {
-    /// Reads what git knows and what it would add: not what it ignores, and no file that is not text.
+    /// Reads the tracked and untracked files. Skips ignored files and those that are not UTF-8.
     pub(super) fn read(root: &Utf8Path) -> Result<Self> {
         let mut list = Command::new("git");
         list.args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"]).current_dir(root);
@@ -30,7 +29,7 @@ impl Tree {
         paths.dedup();
         let mut tree = Self::default();
         for path in paths {
-            let Ok(bytes) = fs_err::read(root.join(&path)) else { continue }; // Deleted, and not yet committed.
+            let Ok(bytes) = fs_err::read(root.join(&path)) else { continue }; // The file is deleted but still in the index.
             if let Ok(text) = String::from_utf8(bytes) {
                 tree.files.push(SourceFile { path, text });
             }
@@ -38,17 +37,15 @@ impl Tree {
         Ok(tree)
     }
 
-    /// The Rust files.
     pub(super) fn rust(&self) -> impl Iterator<Item = &SourceFile> {
         self.files.iter().filter(|file| file.path.extension() == Some("rs"))
     }
 
-    /// The file at `path`.
     pub(super) fn file(&self, path: &str) -> Option<&SourceFile> {
         self.files.iter().find(|file| file.path == path)
     }
 
-    /// A tree for tests.
+    /// Builds a tree from pairs of path and content.
     #[cfg(test)]
     pub(super) fn of(files: &[(&str, &str)]) -> Self {
         let file = |(path, text): &(&str, &str)| SourceFile { path: (*path).into(), text: (*text).into() };

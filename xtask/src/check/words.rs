@@ -5,7 +5,7 @@
 use super::Finding;
 use super::tree::{SourceFile, Tree};
 
-/// A word, and what is wrong with it.
+/// Each forbidden string, and the reason to report.
 const FORBIDDEN: [(&str, &str); 10] = [
     ("todo!", "unfinished"),
     ("unimplemented!", "unfinished"),
@@ -19,10 +19,10 @@ const FORBIDDEN: [(&str, &str); 10] = [
     ("../shared", "a path of somebody's own machine"),
 ];
 
-/// Where one of them is right after all: the file, the word, and why.
+/// Allowed uses of a forbidden string: the file, the string and the reason.
 const EXCEPTIONS: [(&str, &str, &str); 0] = [];
 
-/// Written by programs: nobody's words.
+/// Generated files, which are not checked.
 const MACHINE_MADE: [&str; 2] = ["Cargo.lock", "go.sum"];
 
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {
@@ -47,7 +47,7 @@ fn judge(file: &SourceFile, exceptions: &[(&str, &str, &str)]) -> Vec<Finding> {
     findings
 }
 
-/// Whether `line` holds `word` as a word: no letter, digit or underscore of it goes on outside.
+/// Whether `line` contains `word`, other than as part of a longer identifier or path.
 fn holds(line: &str, word: &str) -> bool {
     let goes_on = |c: char| c.is_alphanumeric() || c == '_';
     let open =
@@ -55,7 +55,7 @@ fn holds(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(start, _)| {
         let before = line[..start].chars().next_back();
         let after = line[start + word.len()..].chars().next();
-        // A path counts only where it begins: not in the middle of another.
+        // An absolute path does not match in the middle of another path.
         let begins =
             !word.starts_with('/') || !before.is_some_and(|c| goes_on(c) || matches!(c, '/' | '.' | '-' | '}'));
         begins && open(before, word.chars().next()) && open(after, word.chars().next_back())

@@ -17,7 +17,8 @@ pub(super) struct Release {
 }
 
 impl Release {
-    /// The time is `SOURCE_DATE_EPOCH` if it is set. For a dirty build or without Git history, it is the current time.
+    /// Reads the version and commit from `binary`. The time is `SOURCE_DATE_EPOCH` if that is set, and otherwise the
+    /// commit's. For a dirty build or without Git history, it is the current time.
     pub(super) fn of(binary: &Utf8Path, repository: &Utf8Path) -> Result<Self> {
         let json = read(Command::new(binary).args(["version", "--output", "json"]))?;
         let release: Self =

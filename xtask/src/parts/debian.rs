@@ -9,11 +9,8 @@ use anyhow::{Context, Result, bail};
 use camino::Utf8Path;
 use std::process::Command;
 
-/// Installs `packages` unless `program` is there and `works`.
-///
-/// # Errors
-///
-/// There is no apt, or no right to use it, or it failed: names the command for a person.
+/// Installs `packages` unless `program` is found and `works` returns true. On failure, the error gives the command to
+/// run manually.
 pub(super) fn install(program: &str, works: impl Fn() -> bool, packages: &[&str]) -> Result<()> {
     if find(program).is_some() && works() {
         return Ok(());
@@ -30,11 +27,7 @@ pub(super) fn install(program: &str, works: impl Fn() -> bool, packages: &[&str]
     run(&mut apt).with_context(by_hand)
 }
 
-/// Fetches packages and unpacks them into `folder`, without installing them.
-///
-/// # Errors
-///
-/// This is not a Debian, the package is not to be had, or it cannot be unpacked.
+/// Downloads packages and unpacks them into `folder`, without installing them. Requires `apt-get` and `dpkg`.
 pub(super) fn unpack(packages: &[&str], folder: &Utf8Path) -> Result<()> {
     if find("apt-get").is_none() || find("dpkg").is_none() {
         bail!("{} come from Debian's packages, and this machine has no apt-get", packages.join(" and "));
@@ -59,7 +52,7 @@ fn update() -> Result<()> {
     run(as_root()?.arg("update"))
 }
 
-/// `apt-get` with the right to install, and without questions.
+/// Returns a non-interactive `apt-get` command that runs as root, through `sudo` if necessary.
 fn as_root() -> Result<Command> {
     if find("apt-get").is_none() {
         bail!("this machine has no apt-get: use its own package manager");

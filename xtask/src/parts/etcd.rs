@@ -11,14 +11,14 @@ use anyhow::{Context, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
-/// The programs and the packages that they are built from.
+/// Each binary and its Go package.
 const PROGRAMS: [(&str, &str); 3] = [
     ("etcd", "go.etcd.io/etcd/server/v3"),
     ("etcdctl", "go.etcd.io/etcd/etcdctl/v3"),
     ("etcdutl", "go.etcd.io/etcd/etcdutl/v3"),
 ];
 
-/// Unpacks Debian's etcd and etcdctl. There is no etcdutl of 3.4.
+/// Unpacks Debian's etcd and etcdctl. etcd 3.4 has no etcdutl.
 pub(super) fn install_packaged(workspace: &Workspace, version: EtcdVersion) -> Result<Installed> {
     let folder = folder(workspace, version);
     let _lock = Lock::of(&folder)?;

@@ -11,13 +11,13 @@ use anyhow::{Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
-/// The flags of every build: with others Go's own cache would be of no use.
+/// All builds use the same flags, so that they share Go's build cache.
 const FLAGS: [&str; 2] = ["-trimpath", "-ldflags"];
-/// Leaves out what only a debugger reads.
+/// Strips the symbol table and debug information.
 const LINK: &str = "-s -w";
-/// What a finished folder was made from.
+/// The file that records the inputs of a directory's last completed build.
 const STAMP: &str = ".made-from";
-/// Go from here on fetches the newer Go that a `go.mod` asks for.
+/// The first Go version that downloads the newer toolchain that a `go.mod` requires.
 const OLDEST_GO: (u32, u32) = (1, 21);
 
 /// Whether Go is installed.
@@ -25,12 +25,12 @@ pub(crate) fn has_go() -> bool {
     find("go").is_some()
 }
 
-/// Builds programs, each from a package, unless what is there was made from the same. Gives their folder.
+/// Builds each binary from its Go package, unless the build is up to date. Returns their directory.
 pub(super) fn build(workspace: &Workspace, name: &str, programs: &[(&str, &str)]) -> Result<Utf8PathBuf> {
     build_linked(workspace, name, programs, "")
 }
 
-/// The same, with more for the linker: programs of Kubernetes learn their version there.
+/// Like `build`, with extra linker flags. The Kubernetes binaries get their version this way.
 pub(super) fn build_linked(
     workspace: &Workspace,
     name: &str,
@@ -57,13 +57,13 @@ pub(super) fn build_linked(
     Ok(folder)
 }
 
-/// The version of a Go that is new enough.
+/// Returns the Go version that builds the module in `source`. Fails if Go is missing or too old.
 fn go(source: &Utf8Path) -> Result<String> {
     let hint = "install Go 1.21 or newer (https://go.dev/dl/), or use etcd 3.4, which does not need Go";
     if !has_go() {
         bail!("Go is missing: {hint}");
     }
-    // Asked from elsewhere first: an old Go cannot read a new `go.mod`.
+    // Check outside the module first, because an old Go cannot parse a new `go.mod`.
     let own = read(Command::new("go").args(["env", "GOVERSION"]).current_dir("/"))?;
     if !is_new_enough(own.trim()) {
         bail!("{} is too old: {hint}", own.trim());
@@ -74,7 +74,7 @@ fn go(source: &Utf8Path) -> Result<String> {
 fn is_new_enough(version: &str) -> bool {
     let mut numbers = version.trim_start_matches("go").split('.').map(|part| part.parse::<u32>().ok());
     let (Some(Some(major)), Some(Some(minor))) = (numbers.next(), numbers.next()) else {
-        // `devel …` is newer than any release that is too old.
+        // Assume that a `devel …` build is new enough.
         return version.starts_with("devel");
     };
     (major, minor) >= OLDEST_GO
@@ -86,7 +86,8 @@ fn made_from(go: &str, link: &str, source: &Utf8Path) -> Result<String> {
     Ok(format!("{go} {} {link}\n{modules}\n{sums}", FLAGS.join(" ")))
 }
 
-/// Makes what a folder is for, unless it was made from the same. What says so goes first and comes last: whatever was begun and not ended is made again.
+/// Calls `make` unless the directory's stamp file already records the same inputs. The stamp is removed first and
+/// written last, so an interrupted build runs again.
 pub(super) fn unless_made(folder: &Utf8Path, made_from: &str, make: impl FnOnce() -> Result<()>) -> Result<()> {
     let (stamp, fresh) = (folder.join(STAMP), folder.join(".made-from.new"));
     match fs_err::read_to_string(&stamp) {

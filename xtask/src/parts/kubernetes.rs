@@ -4,7 +4,7 @@ use super::{Installed, Part, conda, golang};
 use crate::workspace::Workspace;
 use anyhow::{Context, Result};
 
-/// The programs and the packages that they are built from.
+/// Each binary and its Go package.
 const PROGRAMS: [(&str, &str); 5] = [
     ("kube-apiserver", "k8s.io/kubernetes/cmd/kube-apiserver"),
     ("kube-controller-manager", "k8s.io/kubernetes/cmd/kube-controller-manager"),
@@ -13,7 +13,7 @@ const PROGRAMS: [(&str, &str); 5] = [
     ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
 ];
 
-/// The parts, the newest first, which is the one that `cargo xtask test --all` uses.
+/// The pinned minor versions, newest first. `cargo xtask test --all` uses the newest.
 pub(crate) const MINORS: [(Part, &str); 3] = [
     (Part::Kubernetes, "kubernetes"),
     (Part::Kubernetes135, "kubernetes-1.35"),
@@ -35,7 +35,7 @@ pub(super) fn install_prebuilt(workspace: &Workspace) -> Result<Installed> {
     Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), starts: STARTS })
 }
 
-/// `name` is that of a folder under `tests/parts`.
+/// Builds the version that is pinned in `tests/parts/NAME`.
 pub(super) fn install(workspace: &Workspace, name: &str) -> Result<Installed> {
     let modules = fs_err::read_to_string(workspace.root.join("tests/parts").join(name).join("go.mod"))?;
     let version =
@@ -44,14 +44,15 @@ pub(super) fn install(workspace: &Workspace, name: &str) -> Result<Installed> {
     Ok(Installed { name: name.into(), version: version.into(), path: path.into(), starts: STARTS })
 }
 
-/// `1.36.3`, of the line `k8s.io/kubernetes v1.36.3`.
+/// Extracts `1.36.3` from the line `k8s.io/kubernetes v1.36.3` of a `go.mod`.
 fn version(modules: &str) -> Option<&str> {
     let mut lines = modules.lines().map(str::trim);
     let rest = lines.find_map(|line| line.strip_prefix("k8s.io/kubernetes v"))?;
     rest.split_whitespace().next()
 }
 
-/// What tells the programs their version, which clients compare and charts ask for: Go knows it only of released archives.
+/// Returns the linker flags that set the binaries' version, which clients and Helm charts check. Without them, only a
+/// build from a release archive knows its version.
 fn stamp(version: &str) -> String {
     let mut numbers = version.split('.');
     let (major, minor) = (numbers.next().unwrap_or_default(), numbers.next().unwrap_or_default());

@@ -4,17 +4,13 @@ use anyhow::{Context, Result};
 use camino::Utf8Path;
 use std::fs::{File, TryLockError};
 
-/// Holds the lock of `folder` until it is dropped, or until the process ends.
+/// An exclusive lock on a directory. It is released on drop or when the process exits.
 pub(super) struct Lock {
     _file: File,
 }
 
 impl Lock {
-    /// Waits for the lock; says so when that takes time. The folder is made.
-    ///
-    /// # Errors
-    ///
-    /// The folder or the lock could not be made.
+    /// Creates the directory and locks it. If another process holds the lock, prints a note and waits.
     pub(super) fn of(folder: &Utf8Path) -> Result<Self> {
         fs_err::create_dir_all(folder)?;
         let path = folder.join(".lock");

@@ -9,7 +9,7 @@ use anyhow::Result;
 use serde_json::Value;
 use std::process::Command;
 
-/// Installs `package` and our script `name`, which calls it, unless both are current.
+/// Installs `package` and the wrapper script `name`, unless both are up to date.
 pub(super) fn install(workspace: &Workspace, name: &str, package: &str, starts: &'static str) -> Result<Installed> {
     debian::install("npm", || true, &["nodejs", "npm"])?;
     let (source, directory) = (workspace.root.join("tests/parts").join(name), workspace.parts().join(name));

@@ -9,7 +9,7 @@ use crate::workspace::Workspace;
 use anyhow::Result;
 use std::process::Command;
 
-/// Installs a program unless what is there was made from the same requirements.
+/// Installs a tool, unless it is already installed from the same requirements and Python version.
 pub(super) fn install(workspace: &Workspace, name: &str, program: &str, starts: &'static str) -> Result<Installed> {
     debian::install("python3", has_venv, &["python3-venv"])?;
     let folder = workspace.parts().join(name);
@@ -30,7 +30,7 @@ pub(super) fn install(workspace: &Workspace, name: &str, program: &str, starts: 
     Ok(Installed { name: name.into(), version: pinned, path, starts })
 }
 
-/// Whether Python can make environments, which Debian packs apart from it.
+/// Whether Python can create virtual environments. Debian ships that in a separate package.
 fn has_venv() -> bool {
     read(Command::new("python3").args(["-c", "import ensurepip, venv"])).is_ok()
 }

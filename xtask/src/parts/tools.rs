@@ -10,13 +10,13 @@ use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
-/// One program from crates.io, at one version.
+/// A cargo plugin from crates.io, at a pinned version.
 pub(super) struct Tool {
     name: &'static str,
     version: &'static str,
     /// The version to take from conda-forge.
     prebuilt: Option<&'static str>,
-    /// More arguments of `cargo install`.
+    /// Extra arguments for `cargo install`.
     arguments: &'static [&'static str],
     starts: &'static str,
 }
@@ -30,7 +30,7 @@ pub(super) const NEXTEST: Tool = Tool {
     starts: "cargo xtask test",
 };
 
-/// Judges the dependencies.
+/// Checks the dependencies' licenses, sources and bans.
 pub(super) const DENY: Tool = Tool {
     name: "cargo-deny",
     version: "0.20.2",

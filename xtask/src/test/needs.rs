@@ -1,4 +1,4 @@
-//! Which tests need which programs. Only the prerequisites of selected tests are installed.
+//! Maps tests to the external tools that they need. Only the prerequisites of selected tests are installed.
 
 use crate::parts::Part;
 
@@ -125,7 +125,8 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Packages, &[("e2d-tests-kube::", "packages::")]),
 ];
 
-/// The prerequisites of these tests (binary ID and name), each with a nextest filter for the tests that need it.
+/// Returns the prerequisites of these tests (binary ID and name), each with a nextest filter for the tests that need
+/// it.
 pub(super) fn of(selected: &[(&str, &str)]) -> Vec<(Need, String)> {
     let is_selected = |(binaries, names): &Tests| {
         let mut tests = selected.iter().filter(|(binary, _)| binary.contains(binaries));

@@ -14,15 +14,15 @@ use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 use tokio::process::{Child, Command};
 
-/// What the unit file waits before it starts a node again.
+/// How long to wait before restarting a node that has exited.
 const RESTART_AFTER: Duration = Duration::from_secs(3);
-/// How long a node may take to answer for its status.
 const PATIENCE: Duration = Duration::from_secs(2);
-/// How long a node may take to stop in order: handing over, a last segment, etcd's own drain.
+/// Allows for a graceful stop: the leadership transfer, the final delta and etcd's own shutdown.
 const STOP_WITHIN: Duration = Duration::from_mins(1);
-/// The pause between two looks at a process that is not our child, and so cannot be waited for.
+/// How often to check whether an orphaned process has exited. It is not a child of xtask, so `wait` does not work.
 const LOOK_AGAIN: Duration = Duration::from_millis(100);
-/// Exit codes after which starting again cannot help: usage, and bad configuration or foreign data.
+/// Exit codes that a restart cannot fix: 2 for a usage error, and 78 for invalid configuration or another cluster's
+/// data.
 const FINAL_CODES: [i32; 2] = [2, 78];
 const LAST_LINES: usize = 5;
 
@@ -34,7 +34,7 @@ pub(super) struct Node {
     e2d: Utf8PathBuf,
     arguments: Vec<String>,
     child: Option<Child>,
-    /// When it ended, and how.
+    /// When e2d exited, and with which status.
     ended: Option<(Instant, ExitStatus)>,
     status: Option<Value>,
 }
@@ -60,11 +60,8 @@ impl Node {
         node
     }
 
-    /// Starts it when it does not run and its pause is over.
-    ///
-    /// # Errors
-    ///
-    /// It could not be started, or ended in a way that starting again cannot change: shows its last words.
+    /// Starts e2d if it is not running and the restart delay has passed. If it exited with a fatal code, fails with its
+    /// last log lines.
     pub(super) fn tend(&mut self) -> Result<()> {
         if let Some(child) = &mut self.child {
             let Some(status) = child.try_wait()? else { return Ok(()) };
@@ -96,7 +93,7 @@ impl Node {
         Ok(())
     }
 
-    /// Asks it for its status; an answer that does not come in time, or is not JSON, is none.
+    /// Runs `e2d status`. A timeout or invalid JSON clears the stored status.
     pub(super) async fn look(&mut self) {
         if self.child.is_none() {
             return;
@@ -108,7 +105,7 @@ impl Node {
         self.status = answer.ok().and_then(Result::ok).and_then(|output| serde_json::from_slice(&output.stdout).ok());
     }
 
-    /// Stops it in order, and the etcd that a killed e2d may have left. What does not stop is killed.
+    /// Gracefully stops e2d, and any etcd that a killed e2d left behind. Kills them if they do not exit in time.
     pub(super) async fn stop(&mut self) {
         if let Some(child) = &mut self.child {
             if let Some(pid) = child.id() {
@@ -131,10 +128,10 @@ impl Node {
         self.kill();
     }
 
-    /// Ends at once whatever of it runs.
+    /// Sends SIGKILL to the node's e2d and etcd.
     pub(super) fn kill(&mut self) {
         if let Some(child) = &mut self.child {
-            // It may have ended by itself.
+            // It may have exited already.
             let _ = child.start_kill();
         }
         for pid in processes_of(&self.data_dir) {
@@ -189,12 +186,13 @@ impl Node {
     }
 }
 
-/// Where node `number` listens: all of 127/8 is loopback.
+/// Returns the address of node `number`. All of 127.0.0.0/8 is loopback.
 fn address(number: u8) -> Ipv4Addr {
     Ipv4Addr::new(127, 0, 0, number)
 }
 
-/// What one of several nodes is told: its addresses, where to find the others, and the shared store.
+/// Returns the extra flags for a node of a multi-node cluster: its addresses, the bootstrap addresses and the shared
+/// store.
 fn peers(name: &str, number: u8, setting: &Setting) -> Vec<String> {
     let host = address(number);
     let others: Vec<String> = (1..=setting.nodes).map(|other| format!("{}:7980", address(other))).collect();
@@ -212,7 +210,7 @@ fn peers(name: &str, number: u8, setting: &Setting) -> Vec<String> {
     ]
 }
 
-/// The processes whose command line names `folder`, or something in it, as a value: this run's e2d and etcd.
+/// Returns the PIDs of the e2d and etcd processes that have `folder`, or a path below it, as an argument.
 pub(super) fn processes_of(folder: &Utf8Path) -> Vec<u32> {
     let Ok(entries) = fs_err::read_dir("/proc") else { return Vec::new() };
     let pids = entries.filter_map(|entry| entry.ok()?.file_name().to_str()?.parse().ok());
@@ -224,7 +222,7 @@ pub(super) fn processes_of(folder: &Utf8Path) -> Vec<u32> {
         .collect()
 }
 
-/// Whether a command line, as the kernel shows it, starts an e2d or an etcd on `folder`.
+/// Whether a NUL-separated command line from `/proc` runs `e2d run` or etcd on `folder`.
 fn names(line: &str, folder: &Utf8Path) -> bool {
     let mut words = line.split('\0');
     let program = words.next().map(|word| word.rsplit('/').next().unwrap_or(word));
@@ -235,7 +233,7 @@ fn names(line: &str, folder: &Utf8Path) -> bool {
 
 fn signal(pid: u32, signal: Signal) {
     if let Some(pid) = i32::try_from(pid).ok().and_then(Pid::from_raw) {
-        // It may have ended by itself since.
+        // The process may have exited already.
         let _ = kill_process(pid, signal);
     }
 }

@@ -2,24 +2,22 @@
 
 use serde_json::Value;
 
-/// One node.
 pub(super) struct Row<'a> {
     pub(super) name: &'a str,
     pub(super) endpoint: String,
     pub(super) pid: Option<u32>,
     pub(super) etcd_pid: Option<u32>,
-    /// Of the e2d process.
+    /// The state of the e2d process.
     pub(super) state: String,
-    /// The answer, if there is one.
+    /// The output of `e2d status`, if the node responded.
     pub(super) status: Option<&'a Value>,
-    /// The end of its log: what is shown where there is no answer.
+    /// The last log line, which is shown if there is no status.
     pub(super) last_line: String,
 }
 
-/// How much of a log line is shown, in characters.
 const LONGEST: usize = 80;
 
-/// A column: its title, and where its value is.
+/// A column's title, and the function that renders its cells.
 type Column = (&'static str, fn(&Row<'_>) -> String);
 
 const COLUMNS: [Column; 7] = [
@@ -32,7 +30,7 @@ const COLUMNS: [Column; 7] = [
     ("STATUS", says),
 ];
 
-/// The table, with a line for each node; the last column is not padded.
+/// Renders the table with one line per node. The last column is not padded.
 pub(super) fn render(rows: &[Row<'_>]) -> String {
     let title = COLUMNS.map(|(title, _)| title.to_owned()).to_vec();
     let cells = rows.iter().map(|row| COLUMNS.iter().map(|(_, cell)| cell(row)).collect());
@@ -45,7 +43,7 @@ pub(super) fn render(rows: &[Row<'_>]) -> String {
     padded.map(|line| line + "\n").collect()
 }
 
-/// The first of `places` in the node's answer that holds a text or a number.
+/// Returns the first string or number found at the JSON pointers `places` in the node's status, or a dash.
 fn said(row: &Row<'_>, places: &[&str]) -> String {
     let values = places.iter().filter_map(|place| row.status?.pointer(place));
     let mut texts = values.filter_map(|value| match value {
@@ -56,7 +54,7 @@ fn said(row: &Row<'_>, places: &[&str]) -> String {
     texts.next().unwrap_or_else(dash)
 }
 
-/// What the node is at, in its own words, else the last that it logged.
+/// Returns the node's first wait, first action or health state. Without a status, returns its last log message.
 fn says(row: &Row<'_>) -> String {
     if row.status.is_some() {
         return said(row, &["/waits/0", "/acts/0", "/health/state"]);

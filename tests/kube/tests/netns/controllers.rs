@@ -32,8 +32,8 @@ fn the_readme_can_be_typed() -> Result<()> {
     laptop.passed(&LogGate::new())
 }
 
-/// S13, S7: one of three controllers dies with its disk; the API goes on, and another machine takes its place. Then all are ended, and all
-/// comes back.
+/// S13, S7: the API stays available when one of three controllers is killed with its disk and replaced. The objects
+/// then survive stopping and starting the whole control plane.
 #[test]
 fn an_api_outlives_its_controllers() -> Result<()> {
     let laptop = Laptop::new("controllers")?;
@@ -47,24 +47,24 @@ fn an_api_outlives_its_controllers() -> Result<()> {
     wait_for(SOON, "two Pods to be bound", || laptop.has_bound(2))?;
 
     laptop.local(&["kill", "1"])?;
-    // Its successor may die young.
+    // Kill the replacement too, right after it starts.
     laptop.local(&["kill", "1"])?;
-    // What is asked for while etcd has no leader may be refused, and is asked for again.
+    // A request can fail while etcd has no leader, so retry.
     wait_for(SOON, "the API to take a change", || laptop.scale(3))?;
     wait_for(SOON, "a third Pod to be bound", || laptop.has_bound(3))?;
     let is_whole = || if laptop.picture()?.is_ready() { Ok(()) } else { anyhow::bail!("{:?}", laptop.picture()?) };
     wait_for(2 * SOON, "the successor", is_whole)?;
 
-    // Another number of machines, at another address.
+    // Restart with a different number of controllers, at a different address.
     laptop.local(&["down"])?;
     ensure!(!laptop.place().disks().exists() && laptop.kubectl(&["get", "namespaces"]).is_err());
     laptop.up(1)?;
     wait_for(SOON, "three bound Pods", || laptop.has_bound(3))?;
-    // A pause that was broken off.
+    // Simulate a `down` that was interrupted after pausing etcd.
     laptop.tell_e2d(&["pause", "--yes"])?;
     laptop.up(1)?;
 
-    // Nothing outlives its supervisor, and what nobody can archive any more stays on its disk.
+    // All components exit with the supervisor. No final snapshot can be taken, so `down` keeps the disk.
     laptop.lose_supervisor()?;
     laptop.local(&["down"])?;
     ensure!(laptop.kubectl(&["get", "--raw=/readyz"]).is_err());
@@ -78,8 +78,8 @@ fn an_api_outlives_its_controllers() -> Result<()> {
     laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }
 
-/// S13, S18: controllers are killed, one after the other and two at once, one hangs, and one is cut off. The API goes on without each of them,
-/// and all of them come back by themselves.
+/// S13, S18: controllers are killed one at a time and then two at once, one is frozen, and one is partitioned. Writes
+/// succeed after each fault, and every controller recovers automatically.
 #[test]
 fn an_api_goes_on_without_a_controller() -> Result<()> {
     let laptop = Laptop::new("disturbed")?;
@@ -90,13 +90,13 @@ fn an_api_goes_on_without_a_controller() -> Result<()> {
         ensure!(picture.is_ready(), "{picture:?}");
         Ok(())
     };
-    // After so long, everybody has noticed who is away.
+    // Waits for a write that starts at least `after` from now, which gives the cluster time to detect the fault.
     let writes = |what: &str, after: Duration| {
         let moment = Instant::now() + after;
         wait_for(SOON, what, || caller.has_written_since(moment))
     };
     let heal = |what: &str| {
-        // Who ended while nothing answered is started again later and later.
+        // Allow extra time for the restart delay of processes that exited during the outage.
         wait_for(2 * SOON, "all to be ready again", whole)?;
         measured(&format!("longest gap between writes, {what}"), &caller.longest_gap());
         Ok::<_, anyhow::Error>(())
@@ -122,7 +122,8 @@ fn an_api_goes_on_without_a_controller() -> Result<()> {
     laptop.passed(&LogGate::new().allow("LeadershipTransferFailed", "all members stop at once"))
 }
 
-/// The answer of the first API server to somebody who shows no certificate, or that of the server itself, by which it vouches for others.
+/// Sends a GET request to the first API server, and returns the response. The client is anonymous, or presents the
+/// front proxy certificate if `vouches` is set.
 fn ask(laptop: &Laptop, folder: &Utf8Path, question: &str, vouches: bool) -> Result<String> {
     let mut client = laptop.on_controller(1, "openssl")?;
     let [authority, certificate, key] = ["pki/ca.crt", "pki/proxy.crt", "pki/proxy.key"].map(|file| folder.join(file));
@@ -141,7 +142,7 @@ fn ask(laptop: &Laptop, folder: &Utf8Path, question: &str, vouches: bool) -> Res
     let mut client = client.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn()?;
     let mut input = client.stdin.take().context("no standard input")?;
     write!(input, "GET {question}\r\n\r\n")?;
-    // It ends with its input, so that stays open until the answer is there.
+    // `openssl s_client` exits when its input closes, so keep that open until the response has arrived.
     let mut answer = String::new();
     client.stdout.take().context("no standard output")?.read_to_string(&mut answer)?;
     drop(input);
@@ -149,7 +150,8 @@ fn ask(laptop: &Laptop, folder: &Utf8Path, question: &str, vouches: bool) -> Res
     Ok(answer)
 }
 
-/// S19: a Secret is encrypted in etcd, its text is in no audit log, and who shows nothing learns nothing but health.
+/// S19: a Secret is encrypted in etcd, its value is not in the audit log, and anonymous clients can read only the
+/// health endpoint.
 #[test]
 fn secrets_stay_secret() -> Result<()> {
     let laptop = Laptop::new("secrets")?.of_anybody()?;
@@ -166,7 +168,7 @@ fn secrets_stay_secret() -> Result<()> {
     for (flag, file) in [("cacert", "etcd/pki/ca.crt"), ("cert", "etcd/pki/peer.crt"), ("key", "etcd/pki/peer.key")] {
         etcdctl.arg(format!("--{flag}={}", folder.join(file)));
     }
-    // What is encrypted is no text.
+    // The ciphertext is not UTF-8.
     let value = etcdctl.output()?.stdout;
     ensure!(value.starts_with(b"k8s:enc:secretbox:v1:key1:"), "{:?}", String::from_utf8_lossy(&value));
 
@@ -174,7 +176,7 @@ fn secrets_stay_secret() -> Result<()> {
     let audit = laptop.place().disk(1).join("var/log/kubernetes/apiserver.audit.log");
     let audit = fs_err::read_to_string(audit)?;
     ensure!(audit.contains("\"quiet\"") && !audit.contains("abracadabra") && !audit.contains("YWJyYWNhZGFicmE"));
-    // Of who only looks at Pods, it is written down that they did.
+    // Reads of Pods are audited at the `Metadata` level.
     let looks: Vec<&str> =
         audit.lines().filter(|line| line.contains(r#""requestURI":"/api/v1/namespaces/default/pods"#)).collect();
     ensure!(!looks.is_empty() && looks.iter().all(|line| line.contains(r#""level":"Metadata""#)), "{looks:?}");
@@ -183,7 +185,7 @@ fn secrets_stay_secret() -> Result<()> {
         let answer = ask(&laptop, &folder, &format!("{path} HTTP/1.0"), false)?;
         ensure!(answer.starts_with(&format!("HTTP/1.0 {status}")), "{path}: {answer}");
     }
-    // Whom a server passes on is taken at its word, and at nobody else's.
+    // The `X-Remote-*` headers are trusted only with the front proxy certificate.
     let passed_on = "/api/v1/secrets HTTP/1.0\r\nX-Remote-User: ada\r\nX-Remote-Group: system:masters";
     for (vouches, status) in [(true, "200 OK"), (false, "401")] {
         let answer = ask(&laptop, &folder, passed_on, vouches)?;

@@ -12,7 +12,8 @@ const TIMEOUT: Duration = Duration::from_mins(2);
 /// Longer than the watchdog takes to kill an API server.
 const WATCHDOG_DELAY: Duration = Duration::from_secs(30);
 
-/// A worker leaves a controller whose etcd is down. API servers that have etcd, or no ready peer, keep running.
+/// A worker fails over from a controller whose etcd is down. An API server is not restarted if its etcd works, or if no
+/// other API server is ready.
 pub(crate) fn a_worker_stays_ready(controllers: &[Machine], worker: &Machine) -> Result<()> {
     join(controllers, worker)?;
     let is_used = |controller: &Machine| {

@@ -25,7 +25,7 @@ pub(crate) const FILE: &str = "/etc/kubernetes/clusters.yaml";
 pub(crate) const MACHINE: &str = "/etc/kubernetes/machine.yaml";
 pub(crate) const VAULT: &str = "/root/vault";
 
-/// A Pod of busybox that says something and stays.
+/// Returns the manifest of a busybox Pod that logs one line and keeps running.
 fn pod(name: &str) -> String {
     format!(
         r#"{{"apiVersion": "v1", "kind": "Pod", "metadata": {{"name": "{name}"}}, "spec": {{"tolerations": [{{"operator": "Exists"}}],
@@ -34,12 +34,13 @@ fn pod(name: &str) -> String {
     )
 }
 
-/// A machine that is told what it is to be, and is not yet. The cluster's secrets were made `at` some time.
+/// Starts a machine with the input files of `boot`, but does not run `boot`. The cluster's secrets are generated as of
+/// `at`.
 pub(crate) fn told(test: &str, at: Timestamp) -> Result<Machine> {
     told_all(test, 1, at)?.pop().context("there is no machine")
 }
 
-/// The controllers of one cluster, each with a copy of its secrets.
+/// Starts and configures the machines of one cluster. Each gets a copy of the cluster's secrets.
 pub(crate) fn told_all(test: &str, controllers: u8, at: Timestamp) -> Result<Vec<Machine>> {
     let machines = Machine::start_all(test, controllers)?;
     configure(&machines, at)?;
@@ -65,7 +66,7 @@ pub(crate) fn configure(machines: &[Machine], at: Timestamp) -> Result<()> {
     share_secrets(machines)
 }
 
-/// Brings the first machine's copy of the secrets to the others.
+/// Copies the first machine's secret store to the other machines.
 pub(crate) fn share_secrets(machines: &[Machine]) -> Result<()> {
     let program = Parts::e2d()?.with_file_name("control-plane");
     for machine in &machines[1..] {
@@ -75,7 +76,7 @@ pub(crate) fn share_secrets(machines: &[Machine]) -> Result<()> {
     Ok(())
 }
 
-/// An administrator's `kubectl` on the machine.
+/// Writes an admin kubeconfig on the machine, and returns a function that runs `kubectl` with it.
 pub(crate) fn login(machine: &Machine) -> Result<impl Fn(&[&str]) -> Result<String> + Copy> {
     let server = "--server=https://127.0.0.1:6443";
     let kubeconfig = "/root/kubeconfig";
@@ -87,12 +88,12 @@ pub(crate) fn login(machine: &Machine) -> Result<impl Fn(&[&str]) -> Result<Stri
 fn boot(machine: &Machine) -> Command {
     let mut boot = machine.command("control-plane");
     boot.args(["boot", "--secrets", VAULT, "--controllers", &machine.address()]);
-    // For what is on other machines.
+    // `boot` must not use this unreachable proxy for connections to its own machine.
     boot.env("HTTPS_PROXY", "http://127.0.0.1:9");
     boot
 }
 
-/// Begins a boot, and kills it when it has said that it is done with a step.
+/// Starts `boot`, and kills it as soon as it reports `step`.
 fn kill_after(machine: &Machine, step: &str) -> Result<()> {
     let mut outside = boot(machine).stdout(Stdio::piped()).spawn()?;
     let said = BufReader::new(outside.stdout.take().context("no standard output")?);
@@ -108,14 +109,14 @@ fn kill_after(machine: &Machine, step: &str) -> Result<()> {
     Ok(())
 }
 
-/// S13, S19: a boot that is killed after each of its steps goes on where it was, and one that is done changes nothing. What it has made runs Pods,
-/// and tells a kubelet no more than that needs.
+/// S13, S19: `boot` resumes after being killed at each step, and a further run changes nothing. The controller then
+/// runs Pods, and its kubelet can read only what they need.
 #[test]
 fn a_machine_becomes_a_controller() -> Result<()> {
     let machine = told("machine", Timestamp::now())?;
     let forwards = machine.said("cat", &["/proc/sys/net/ipv4/ip_forward"])?;
     ensure!(forwards == "1\n", "{forwards}");
-    // A person may add arguments of their own.
+    // An operator's drop-in may add arguments.
     machine.write(
         "/etc/systemd/system/kube-scheduler.service.d/own.conf",
         "[Service]\nExecStart=\nExecStart=/usr/bin/kube-scheduler $ARGUMENTS --v=1\n",
@@ -142,7 +143,7 @@ fn a_machine_becomes_a_controller() -> Result<()> {
     let kubectl = login(&machine)?;
     machine.write("/etc/kubernetes/manifests/fixed.yaml", &pod("fixed"))?;
     machine.write("/root/free.yaml", &pod("free"))?;
-    // The account of its namespace is made by the controller manager.
+    // Retry until the controller manager has created the namespace's default service account.
     wait_for(SOON, "a Pod to be taken", || kubectl(&["apply", "-f", "/root/free.yaml"]))?;
     // The machine claims to be an instance, but there is no EC2 API, so the node controller cannot approve its CSR.
     wait_for(SOON, "the kubelet's request", || {
@@ -160,7 +161,7 @@ fn a_machine_becomes_a_controller() -> Result<()> {
     let nodes = kubectl(&["get", "nodes", "--selector=node-role.kubernetes.io/control-plane", "--output=name"])?;
     ensure!(nodes == "node/n1\n", "{nodes}");
 
-    // Passwords for registries of AWS come from a program that the kubelet asks.
+    // The kubelet gets ECR credentials from the credential provider.
     let image = "--image=123456789012.dkr.ecr.us-east-1.amazonaws.com/app:1";
     kubectl(&["run", "private", image, &format!("--overrides={TOLERANT}")])?;
     wait_for(SOON, "a password to be asked for", || {
@@ -177,7 +178,7 @@ fn a_machine_becomes_a_controller() -> Result<()> {
         Ok(())
     })?;
 
-    // Names of clusters are asked of the cluster's DNS server, which is not there, and others are not.
+    // dnsmasq forwards only cluster names to the cluster's DNS server, which a stub replaces here.
     machine.types(RESOLVER, &[])?;
     for (name, address) in
         [("a.real.thunder", "10.1.1.1"), ("b.other.thunder", "10.1.1.1"), ("example.com", "10.2.2.2")]
@@ -186,13 +187,14 @@ fn a_machine_becomes_a_controller() -> Result<()> {
         ensure!(said.contains(address), "{name}: {said}");
     }
 
-    // A unit of one's own that does not pass on what boot says is named, and heeded when it does.
+    // `boot` reports a drop-in that omits its arguments, and restarts the unit once the drop-in is removed.
     machine.types(DEAF, &[])?;
     let (code, complained) = refusal(&machine)?;
     ensure!(code == 1 && complained.contains("UnitArgumentsIgnored"), "{code}: {complained}");
     machine.types("rm /etc/systemd/system/kube-scheduler.service.d/zz.conf; systemctl daemon-reload", &[])?;
 
-    // Packages replace programs as this does; and a boot may have been killed before a resolver was told of its new file.
+    // Simulate a package upgrade that replaces a binary, and a `boot` that was killed between writing the resolver's
+    // configuration and restarting the resolver.
     machine.types("cp /usr/bin/containerd /usr/bin/fresh; mv /usr/bin/fresh /usr/bin/containerd", &[])?;
     machine.types("touch /etc/dnsmasq.d/cluster.conf", &[])?;
     let later = String::from_utf8(boot(&machine).output()?.stdout)?;
@@ -236,18 +238,18 @@ fn a_kubelet_is_confined_to_its_node(machine: &Machine) -> Result<()> {
     Ok(())
 }
 
-/// Another Node, of which this machine's kubelet has to know nothing.
+/// A second Node, whose Pods and Secrets this machine's kubelet must not access.
 const OTHER: &str = r#"{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n2"}}"#;
 
-/// The scheduler gets all but one of its arguments by hand.
+/// Adds a drop-in that hard-codes the scheduler's arguments and omits `--bind-address`.
 const DEAF: &str = r#"arguments=$(tr '\0' ' ' < /proc/$(pidof kube-scheduler)/cmdline | sed 's/--v=1//; s/--bind-address=[^ ]*//')
     printf '[Service]\nExecStart=\nExecStart=%s\n' "$arguments" > /etc/systemd/system/kube-scheduler.service.d/zz.conf
     systemctl daemon-reload; systemctl restart kube-scheduler"#;
 
-/// For Pods that may run on a controller.
+/// Lets a Pod run on a controller.
 const TOLERANT: &str = r#"{"spec": {"tolerations": [{"key": "node-role.kubernetes.io/control-plane"}]}}"#;
 
-/// Hears what is asked at a port of the machine, by the first line of each question, and answers nothing.
+/// Listens on a port of the machine, and reports the first line of each request. It sends no responses.
 fn listen(machine: &Machine, port: u16) -> Result<Receiver<String>> {
     let (door, (asked, questions)) = (machine.door()?, channel());
     std::thread::spawn(move || -> Result<()> {
@@ -262,19 +264,20 @@ fn listen(machine: &Machine, port: u16) -> Result<Receiver<String>> {
     Ok(questions)
 }
 
-/// A resolver that reads what boot wrote, in front of two others: one is where the cluster's would be.
+/// Starts a dnsmasq with the configuration that `boot` wrote, and two stubs behind it: one at the cluster DNS address,
+/// and one as the default upstream.
 const RESOLVER: &str = "ip address add 10.96.0.10/32 dev lo
     dnsmasq --conf-file=/dev/null --no-resolv --listen-address=10.96.0.10 --bind-interfaces --address=/#/10.1.1.1 --pid-file=/run/one
     dnsmasq --conf-file=/dev/null --no-resolv --port=5301 --address=/#/10.2.2.2 --pid-file=/run/two
     dnsmasq --conf-dir=/etc/dnsmasq.d --no-resolv --port=5300 --server=127.0.0.1#5301 --pid-file=/run/three";
 
-/// What a boot that cannot go on says, and how it ends.
+/// Runs `boot`, and returns its exit code and standard error.
 fn refusal(machine: &Machine) -> Result<(i32, String)> {
     let Output { status, stderr, .. } = boot(machine).output()?;
     Ok((status.code().context("it was killed")?, String::from_utf8(stderr)?))
 }
 
-/// S22: a boot stops at the first thing that is wrong, and names it.
+/// S22: `boot` stops at the first error and reports its cause.
 #[test]
 fn what_keeps_a_machine_from_booting_is_named() -> Result<()> {
     let machine = told("refusals", Timestamp::now())?;
@@ -324,7 +327,7 @@ fn what_keeps_a_machine_from_booting_is_named() -> Result<()> {
         ensure!(reason.iter().all(|word| said.contains(word)) && is_planned, "{said}");
         Ok(())
     })?;
-    // When the cause is gone it goes on by itself.
+    // Once the port is free, the boot resumes automatically.
     let inside = only_child(stranger.id())?;
     said(Command::new("kill").arg(inside.to_string()))?;
     stranger.wait()?;
@@ -338,13 +341,15 @@ fn what_keeps_a_machine_from_booting_is_named() -> Result<()> {
     let copy = blocks(GUIDE).into_iter().find(|block| block.contains(DROP_IN));
     machine.types(copy.context("the guide has no containerd drop-in")?, &[])?;
     expect(0, &[])?;
-    // Before a program runs, its process is systemd's own.
+    // Until systemd executes a unit's binary, the main process is a fork of systemd. `boot` must wait for it instead of
+    // planning a restart.
     let said = machine.types(SLOW, &[("VAULT", VAULT), ("ADDRESS", &machine.address())])?;
     ensure!(said.contains("rights        nothing") && !said.contains("restart "), "{said}");
     machine.passed()
 }
 
-/// A program that has to wait for its standard input, and what a boot says of it meanwhile.
+/// Blocks the scheduler's start on a FIFO as standard input, runs `boot --plan` meanwhile, then unblocks it and prints
+/// the plan.
 const SLOW: &str = "mkfifo /run/door; mkdir -p /run/systemd/system/kube-scheduler.service.d
     printf '[Service]\nStandardInput=file:/run/door\n' > /run/systemd/system/kube-scheduler.service.d/door.conf
     systemctl daemon-reload; systemctl stop kube-scheduler; systemctl start kube-scheduler
@@ -354,7 +359,8 @@ const SLOW: &str = "mkfifo /run/door; mkdir -p /run/systemd/system/kube-schedule
     : > /run/door
     wait $plan; cat /run/plan";
 
-/// S19: each certificate makes its owner known to whom it is for, and to nobody else, and its owner may do what they are there for. People need none.
+/// S19: each certificate authenticates only to the server that it is meant for, and grants only its component's
+/// permissions. Users authenticate with IAM instead.
 #[test]
 fn each_certificate_is_good_for_its_use_alone() -> Result<()> {
     let days = |days: i64| SignedDuration::from_hours(24 * days);
@@ -411,7 +417,7 @@ fn each_certificate_is_good_for_its_use_alone() -> Result<()> {
         etcdctl(stem)?;
     }
 
-    // Nor before its time, or after it.
+    // An expired or not yet valid certificate is rejected.
     for (trust, lets_in) in [(Trust::Kubernetes, &user_of as &dyn Fn(&str) -> Result<String>), (Trust::Etcd, &etcdctl)]
     {
         let authority = Authority::load(&trust.files(&machine.file("/etc/kubernetes")))?;
@@ -424,14 +430,14 @@ fn each_certificate_is_good_for_its_use_alone() -> Result<()> {
         }
     }
 
-    // People have none: AWS vouches for them.
+    // Users have no certificate. They authenticate with IAM.
     identities::serve(&machine)?;
     let admin = login(&machine)?;
     machine.write("/root/aws-auth.json", AWS_AUTH)?;
     admin(&["apply", "--filename=/root/aws-auth.json"])?;
     let everybody = ["--aws", "--server=https://127.0.0.1:6443", "--output=/root/everybody"];
     machine.said("control-plane", &[&["kubeconfig", "--secrets", VAULT, "--file", FILE][..], &everybody].concat())?;
-    // For whose cluster a token is, nobody asks here; AWS does.
+    // The mock STS does not verify the token's cluster ID, although AWS does, so check it in the kubeconfig.
     let text = fs_err::read_to_string(machine.file("/root/everybody"))?;
     ensure!(text.contains(r#"["token", "-i", "real"]"#), "{text}");
     let who = |key: &str| {
@@ -449,6 +455,6 @@ fn each_certificate_is_good_for_its_use_alone() -> Result<()> {
     machine.passed()
 }
 
-/// Who may come from where.
+/// Maps the IAM role `admins` to a Kubernetes user and group.
 const AWS_AUTH: &str = r#"{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "aws-auth", "namespace": "kube-system"}, "data": {
     "mapRoles": "[{\"rolearn\": \"arn:aws:iam::123456789012:role/admins\", \"username\": \"person:{{SessionName}}\", \"groups\": [\"readers\"]}]"}}"#;

@@ -28,28 +28,31 @@ use tokio::time::{MissedTickBehavior, interval};
 use tokio_rustls::TlsConnector;
 
 const SOON: Duration = Duration::from_mins(1);
-/// How often each server is asked: 300 times a second all together, and about 200 where all of it shares two processors.
+/// The interval between requests to each server. That is 300 requests per second in total, or about 200 on a two-core
+/// machine.
 const EVERY: Duration = Duration::from_millis(10);
-/// One in so many requests has a connection of its own. The others share one that is never closed.
+/// Every nth request opens a new connection. The others share one persistent connection.
 const FRESH: u32 = 5;
-/// As many of those at a time: e2d takes no more than 16 connections from one address, and a server may pause for a second.
+/// The limit on concurrent new connections: e2d accepts at most 16 connections per address, and a server may stall for
+/// a second.
 const MOST_FRESH: usize = 6;
 const RENEWALS: u32 = 10;
 
-/// A server, its certificate under `/etc/kubernetes`, and who asks it for what.
+/// A server under load, the client certificate to use, and the path to request. Files are relative to
+/// `/etc/kubernetes`.
 struct Server {
     port: u16,
     certificate: &'static str,
     authority: &'static str,
     client: &'static str,
     path: &'static str,
-    /// gRPC with an empty message, or a plain GET.
+    /// Whether the request is a gRPC call with an empty message instead of a GET.
     is_grpc: bool,
-    /// It now and then asks its clients to connect again, so that they spread over all servers.
+    /// Whether the server sends an occasional GOAWAY to spread its clients over all servers.
     says_goodbye: bool,
 }
 
-/// Somebody who may look at what e2d does.
+/// A client certificate with read-only access to e2d's admin API.
 const READER: &str = "etcd/pki/reader";
 
 const SERVERS: [Server; 3] = [
@@ -82,12 +85,12 @@ const SERVERS: [Server; 3] = [
     },
 ];
 
-/// Who asks where, and what came of it.
+/// The target and results of the request load, shared by all client tasks.
 struct Asker {
     folder: Utf8PathBuf,
     host: String,
     answered: AtomicU32,
-    /// How often a lasting connection had to be made anew.
+    /// How often a persistent connection had to be reopened.
     goodbyes: AtomicU32,
     failures: Mutex<Vec<String>>,
 }
@@ -105,7 +108,7 @@ impl Asker {
 type Connection = SendRequest<Full<Bytes>>;
 
 impl Server {
-    /// Connects with the certificate that the client has now. Returns that of the server, too.
+    /// Connects with the client's current certificate, and also returns the server's certificate.
     async fn connect(&self, folder: &Utf8Path, host: &str) -> Result<(Connection, CertificateDer<'static>)> {
         let file = |stem: &str, ending: &str| folder.join(format!("{stem}.{ending}"));
         let files = IdentityFiles {
@@ -145,7 +148,7 @@ impl Server {
         Ok(())
     }
 
-    /// Asks for as long as the test runs, however long the answers take.
+    /// Sends requests at a fixed rate for the rest of the test, without waiting for responses.
     async fn keep_asking(&'static self, asker: Arc<Asker>) -> Result<()> {
         let (mut lasting, _) = self.connect(&asker.folder, &asker.host).await?;
         let places = Arc::new(Semaphore::new(MOST_FRESH));
@@ -178,7 +181,7 @@ impl Server {
         Ok(())
     }
 
-    /// Tells which certificate it shows, twice a second.
+    /// Reports the server's certificate twice a second.
     async fn keep_looking(&self, asker: &Asker, shown: &Sender<(u16, CertificateDer<'static>)>) -> Result<()> {
         loop {
             let (_, certificate) = self.connect(&asker.folder, &asker.host).await?;
@@ -188,7 +191,8 @@ impl Server {
     }
 }
 
-/// Whether a server had said goodbye just before a request: then that was not sent, or is named as one that was not looked at (RFC 9113, section 6.8).
+/// Whether a request raced with a GOAWAY, so that it was never sent or the server did not process it (RFC 9113, section
+/// 6.8).
 fn was_not_heard(error: &anyhow::Error) -> bool {
     let Some(error) = error.downcast_ref::<hyper::Error>() else { return false };
     let refusal = error.source().and_then(|source| source.downcast_ref::<h2::Error>());
@@ -210,7 +214,7 @@ fn renew_all(folder: &Utf8Path) -> Result<()> {
         let issuer = issuer.with_context(|| format!("{path} is nobody's"))?;
         let leaf =
             Leaf::like(path.file_stem().context("a file has a name")?, &former).context("it cannot be repeated")?;
-        // All of its life is the last part.
+        // A renewal window of the whole lifetime makes the certificate due now.
         let leaf = Leaf { renew_in_last: 1, ..leaf };
         issue::run(path.parent().context("a file is in a folder")?, &[leaf], issuer, None, Timestamp::now())?;
         ensure!(certificate(&path)?.der() != former.der(), "{path} was not renewed");
@@ -218,8 +222,8 @@ fn renew_all(folder: &Utf8Path) -> Result<()> {
     Ok(())
 }
 
-/// S13: while all certificates are renewed ten times, no request fails and no connection is closed, and then each server shows the last of its
-/// certificates.
+/// S13: renewing all certificates ten times fails no request and closes no connection. Afterwards each server presents
+/// its latest certificate.
 #[test]
 fn nobody_notices_a_renewal() -> Result<()> {
     let laptop = Laptop::new("renewals")?;
@@ -247,7 +251,7 @@ fn nobody_notices_a_renewal() -> Result<()> {
     }
     let begun = Instant::now();
     for _ in 0..RENEWALS {
-        // e2d looks at them every two seconds, and the API server each second.
+        // e2d checks its certificate files every two seconds, and the API server every second.
         std::thread::sleep(Duration::from_secs(2));
         renew_all(&folder)?;
     }
@@ -269,7 +273,7 @@ fn nobody_notices_a_renewal() -> Result<()> {
         &failures[..failures.len().min(5)]
     );
     ensure!(answered > 1000, "only {answered} requests");
-    // One of a thousand answers says goodbye, whatever the certificates.
+    // The API server sends a GOAWAY for one request in a thousand, regardless of renewals.
     let goodbyes = asker.goodbyes.load(Ordering::Relaxed);
     ensure!(goodbyes < RENEWALS, "{goodbyes} connections were closed");
     laptop.local(&["down"])?;

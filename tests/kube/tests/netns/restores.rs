@@ -9,13 +9,13 @@ use std::time::{Duration, Instant};
 
 const SOON: Duration = Duration::from_mins(1);
 
-/// The names of the `ConfigMaps` that the API has.
+/// Lists the names of the `ConfigMaps` through the API.
 fn names(laptop: &Laptop) -> Result<BTreeSet<String>> {
     let said = laptop.kubectl(&["get", "configmaps", "-o", "jsonpath={.items[*].metadata.name}"])?;
     Ok(said.split_whitespace().map(str::to_owned).collect())
 }
 
-/// The revision of a list, which comes before its items.
+/// Returns the `resourceVersion` of a list response, which precedes those of its items.
 fn revision(laptop: &Laptop) -> Result<u64> {
     let said = laptop.kubectl(&["get", "--raw", "/api/v1/namespaces/default/configmaps"])?;
     let revision = said.split("\"resourceVersion\":\"").nth(1).and_then(|rest| rest.split('"').next());
@@ -29,8 +29,8 @@ fn managers_and_schedulers(laptop: &Laptop) -> Result<BTreeSet<u32>> {
     Ok(stale.filter_map(|program| program.pid).collect())
 }
 
-/// S7, S9: who watches learns what a restore has brought and what it has not, and no revision comes twice; a pause disturbs nobody for good. API servers that had gone on
-/// with what they remember would say that they are ready, and be wrong for ever.
+/// S7, S9: after a restore, watchers converge on the restored state and no revision is reused. They also recover from a
+/// pause. An API server that kept its old cache would report ready but serve stale data permanently.
 #[test]
 fn who_watches_learns_of_a_restore() -> Result<()> {
     let laptop = Laptop::new("restores")?;
@@ -69,7 +69,7 @@ fn who_watches_learns_of_a_restore() -> Result<()> {
         ensure!(informer.names() == names, "the informer knows of {:?}", informer.names());
         Ok(())
     })?;
-    // kubectl ends with its watch, or tells of what is new.
+    // Either `kubectl` exits because its watch was closed, or it prints the new object.
     wait_for(SOON, "the watch", || {
         ensure!(watch.ended()?.is_some() || watch.log()?.contains("new"), "{}", watch.last_line());
         Ok(())
@@ -89,7 +89,7 @@ fn who_watches_learns_of_a_restore() -> Result<()> {
     backends.replace("10.88.1.3")?;
     ensure!(stale.len() == 6 && stale.is_disjoint(&managers_and_schedulers(&laptop)?), "{:?}", laptop.picture()?);
 
-    // They run on through a pause as well.
+    // The API servers and the informer also survive a pause.
     laptop.tell_e2d(&["pause", "--yes"])?;
     ensure!(make("refused").is_err());
     laptop.tell_e2d(&["resume"])?;

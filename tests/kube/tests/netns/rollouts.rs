@@ -16,17 +16,17 @@ use std::time::{Duration, Instant};
 
 const SOON: Duration = Duration::from_mins(1);
 const NEW: &str = include_str!("../../../../docs/runbooks/rotate-ca.md");
-/// As many Pods as there are controllers, each on a Node of its own.
+/// One Pod on each of the three controllers.
 const DEPLOYMENT: &str = r#"{"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": {
     "replicas": 3, "selector": {"matchLabels": {"app": "web"}}, "template": {"metadata": {"labels": {"app": "web"}}, "spec": {
     "tolerations": [{"operator": "Exists"}], "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
         {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"app": "web"}}}]}},
     "containers": [{"name": "a", "image": "docker.io/library/busybox:1", "imagePullPolicy": "Never", "command": ["/bin/sleep", "1000000"]}]}}}}"#;
 
-/// Where etcd and API servers take connections, before and after they move.
+/// The ports of etcd and of the API server. One test moves the API server from 6443 to 7443.
 const PORTS: [&[u16]; 2] = [&[2379], &[6443, 7443]];
 
-/// Looks all the time at which controllers are without an etcd, and which without an API server.
+/// Continuously probes each controller's etcd and API server ports, and records which are down.
 struct Watch {
     is_over: Arc<AtomicBool>,
     looks: JoinHandle<Result<[Vec<BTreeSet<IpAddr>>; 2]>>,
@@ -56,7 +56,8 @@ impl Watch {
         Ok(Self { is_over, looks })
     }
 
-    /// How many etcds and API servers were away at some time. Fails if two were at once.
+    /// Stops probing, and returns how many etcds and how many API servers were ever down. Fails if two of a kind were
+    /// down at once.
     fn end(self) -> Result<[usize; 2]> {
         self.is_over.store(true, Ordering::Relaxed);
         let looks = self.looks.join().ok().context("the thread ended")??;
@@ -79,7 +80,7 @@ fn boot(machines: &[Machine]) -> Result<()> {
     Ok(())
 }
 
-/// API servers that are well, and refuse the Lease.
+/// An admission policy that makes healthy API servers deny writes to the restart Lease.
 const NO_TURNS: &str = "
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
@@ -98,8 +99,8 @@ spec: {policyName: no-turns, validationActions: [Deny]}
 ";
 const LEASE: &str = "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata: {name: control-plane-boot}}";
 
-/// S13: all three are told at once what the first one does not survive, and it goes no further.
-/// The same cluster then serves the checks of a bad encryption key and of API server failover.
+/// S13: all three controllers get an invalid e2d setting at once. The first to restart fails, and the rollout stops
+/// there. The same cluster then serves the checks of a bad encryption key and of API server failover.
 #[test]
 fn what_one_does_not_survive_goes_no_further() -> Result<()> {
     const ARGUMENTS: &str = "/etc/kubernetes/boot.env";
@@ -110,7 +111,8 @@ fn what_one_does_not_survive_goes_no_further() -> Result<()> {
     let well = fs_err::read_to_string(machines[0].file(ARGUMENTS))?;
     let tell = |text: &str| machines.iter().try_for_each(|machine| machine.write(ARGUMENTS, text));
     tell(&format!("{} --backups nowhere://at-all/\n", well.trim_end()))?;
-    // While nobody can have a turn, nobody takes one, though all wait longer than for an API server that has to be mended.
+    // No controller restarts while the Lease is denied, even after the minute that an API server outage needs to
+    // trigger the fallback to address order.
     let kubectl = login(&machines[0])?;
     machines[0].write("/root/policy.yaml", NO_TURNS)?;
     kubectl(&["apply", "--filename=/root/policy.yaml"])?;
@@ -137,7 +139,7 @@ fn what_one_does_not_survive_goes_no_further() -> Result<()> {
     let watch = Watch::start(&machines)?;
     let has_ended = |machine: &&Machine| machine.said("systemctl", &["is-failed", "e2d"]).is_ok();
     wait_for(SOON, "one of them to give up", || machines.iter().find(has_ended).map(drop).context("all of them run"))?;
-    // Even if its turn is over.
+    // The others must not restart even after the failed controller has lost the Lease.
     let other = machines.iter().find(|machine| !has_ended(machine)).context("none of them runs")?;
     login(other)?(&["delete", "lease", "control-plane-boot", "--namespace=kube-system"])?;
     std::thread::sleep(Duration::from_secs(10));
@@ -179,8 +181,8 @@ fn a_bad_encryption_key_stops_at_one_api_server(machines: &[Machine]) -> Result<
     read().try_for_each(|outcome| outcome.map(drop))
 }
 
-/// S13: three machines become controllers, and run Pods. Whatever all three are told at once is done on one controller after the other; so their
-/// authorities are replaced.
+/// S13: three controllers boot and run Pods. Each step of a CA rotation is then started on all three at once, and
+/// restarts one controller at a time.
 #[test]
 fn controllers_change_one_after_the_other() -> Result<()> {
     let machines = told_all("rollouts", 3, Timestamp::now())?;
@@ -206,7 +208,8 @@ fn controllers_change_one_after_the_other() -> Result<()> {
         first.types(rotate, &what)?;
         share_secrets(&machines)?;
         if step == "drop" {
-            // Another port as well, where nobody can be asked yet whose turn it is.
+            // Also change the API port. No API server listens on the new one yet, so the first controller cannot
+            // request the Lease.
             let move_to = |machine: &Machine| machine.types("sed -i s/6443/7443/ /etc/kubernetes/clusters.yaml", &[]);
             machines.iter().try_for_each(|machine| move_to(machine).map(drop))?;
         }
@@ -214,7 +217,7 @@ fn controllers_change_one_after_the_other() -> Result<()> {
         boot(&machines)?;
         let away = watch.end()?;
         measured(&format!("three controllers take the step {step}"), &begun.elapsed());
-        // Who issues certificates is nothing that etcd has to know.
+        // The `issue` step changes only the issuing CA, which needs no restart.
         ensure!(away == if step == "issue" { [0; 2] } else { [3; 2] }, "{away:?} were restarted after {step}");
         let port = if step == "drop" { 7443 } else { 6443 };
         let ready = "--output=jsonpath={.items[*].status.conditions[?(@.type==\"Ready\")].status}";

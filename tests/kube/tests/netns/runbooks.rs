@@ -16,7 +16,7 @@ const EXPIRED: &str = include_str!("../../../../docs/runbooks/expired-certificat
 const LOST: &str = include_str!("../../../../docs/runbooks/lost-ca-key.md");
 const NEW: &str = include_str!("../../../../docs/runbooks/rotate-ca.md");
 
-/// Issues every certificate of a folder as it would have been some time ago.
+/// Reissues every leaf certificate in a directory as of the time `at`.
 fn issue_all(folder: &Utf8Path, at: Timestamp) -> Result<()> {
     for path in renew::find(&[folder.to_owned()]).leaves {
         let former = Certificate::parse(CertificateDer::from_pem_file(&path)?)?;
@@ -38,7 +38,7 @@ fn issue_all(folder: &Utf8Path, at: Timestamp) -> Result<()> {
     Ok(())
 }
 
-/// S13: a controller whose certificates have ended serves again, by what the runbook says.
+/// S13: the runbook recovers a controller whose certificates have expired.
 #[test]
 fn certificates_that_have_ended_are_replaced() -> Result<()> {
     let days = |days: i64| SignedDuration::from_hours(24 * days);
@@ -56,12 +56,12 @@ fn certificates_that_have_ended_are_replaced() -> Result<()> {
         ensure!(refused.to_string().contains("expired"), "{refused}");
         Ok(())
     })?;
-    // Now the API server has to show etcd what it has.
+    // Restart etcd, so that the API server must reconnect with its expired client certificate.
     machine.types("kill $(pidof etcd)", &[])?;
     let [renewal, own] = blocks(EXPIRED)[..] else { anyhow::bail!("{EXPIRED}") };
     machine.types(renewal, &[])?;
     wait_for(SOON, "the API to serve again", || kubectl(&["get", "configmap", "kept"]))?;
-    // What the timer starts each hour does the same, in its sandbox.
+    // The hourly timer's service also renews the certificates, inside its sandbox.
     issue_all(&folder, Timestamp::now() - days(300))?;
     machine.said("systemctl", &["start", "e2d-renew.service"])?;
     for path in renew::find(std::slice::from_ref(&folder)).leaves {
@@ -74,7 +74,7 @@ fn certificates_that_have_ended_are_replaced() -> Result<()> {
     machine.passed()
 }
 
-/// S13: an authority whose key is lost has it back, or another one takes its place, by what the runbooks say.
+/// S13: the runbooks restore a lost CA key from its backup, and rotate the CAs if no copy is left.
 #[test]
 fn authorities_are_replaced() -> Result<()> {
     let machine = told("authorities", Timestamp::now())?;
@@ -84,7 +84,7 @@ fn authorities_are_replaced() -> Result<()> {
     kubectl(&["create", "configmap", "kept"])?;
     machine.said("cp", &["/root/kubeconfig", "/root/former"])?;
 
-    // The key of one of them is lost, but for the copy beside the backups.
+    // Lose one CA's key, and restore it from the copy in the backup store.
     let store = [("SECRETS", VAULT), ("STORE", "file:///root/store/"), ("KEY", "/root/backup.key")];
     machine.said("sh", &["-c", "umask 077; mkdir /root/store; head -c 32 /dev/urandom | base64 > /root/backup.key"])?;
     let [restore, by_hand, backup] = blocks(LOST)[..] else { anyhow::bail!("{LOST}") };
@@ -95,7 +95,7 @@ fn authorities_are_replaced() -> Result<()> {
     machine.types(restore, &store)?;
     ensure!(fs_err::read(&key)? == before);
 
-    // Then it is lost everywhere, and another authority has to follow.
+    // Lose the key on the controller too, and replace the CA.
     fs_err::remove_file(&key)?;
     fs_err::remove_file(machine.file("/etc/kubernetes/pki/ca.key"))?;
     let authorities = "etcd/pki/ca pki/ca pki/proxy-ca";
@@ -123,12 +123,12 @@ fn authorities_are_replaced() -> Result<()> {
             wait_for(SOON, "the kubelet's new serving certificate", through_kubelet)?;
         }
         kubectl(&["get", "configmap", "kept"])?;
-        // The account of a namespace is made by the controller manager.
+        // A new default service account shows that the controller manager works.
         kubectl(&["create", "namespace", step])?;
         let account = || kubectl(&["get", "serviceaccount", "default", "--namespace", step]);
         wait_for(SOON, "the controller manager", account)?;
     }
-    // Who trusts the new one, and shows a certificate of the former.
+    // A client that trusts the new CA but presents a certificate from the old one is rejected.
     let trusts = "--certificate-authority=/etc/kubernetes/pki/ca.crt";
     let stranger = machine.said("kubectl", &["--kubeconfig=/root/former", trusts, "get", "configmap", "kept"]);
     let refused = format!("{:#}", stranger.err().context("a certificate of the former authority is still taken")?);
@@ -136,7 +136,7 @@ fn authorities_are_replaced() -> Result<()> {
     machine.passed()
 }
 
-/// S13: Secrets are read with the former key until all are written anew.
+/// S13: during an encryption key rotation, Secrets stay readable with the old key until all are rewritten.
 #[test]
 fn the_key_of_secrets_is_replaced() -> Result<()> {
     let machine = told("secrets", Timestamp::now())?;
@@ -162,6 +162,6 @@ fn the_key_of_secrets_is_replaced() -> Result<()> {
     machine.passed()
 }
 
-/// How a Secret begins in etcd.
+/// Prints the start of a Secret's value in etcd, which names the encryption provider and key.
 const RAW_SECRET: &str = "cd /etc/kubernetes/etcd/pki; etcdctl --endpoints=https://127.0.0.1:2379 --cacert=ca.crt --cert=peer.crt --key=peer.key \
     get /registry/secrets/default/quiet --print-value-only | head -c 26";

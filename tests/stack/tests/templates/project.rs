@@ -13,7 +13,7 @@ pub(crate) const ENVIRONMENT: &str = "acme-aws-us-east-1-shop-prod";
 pub(crate) struct Project(Value);
 
 impl Project {
-    /// The example's cluster `tools`.
+    /// Loads the cluster `tools` from the example files.
     pub(crate) fn new() -> Self {
         let file: Value = serde_saphyr::from_str(CLUSTERS).unwrap();
         let facts: Value = serde_json::from_str(FACTS).unwrap();
@@ -87,7 +87,7 @@ pub(crate) fn launch_data(template: &Value) -> &Value {
     &properties(template, "LaunchTemplateA")["LaunchTemplateData"]
 }
 
-/// The script, with logical IDs in place of the values that CloudFormation resolves.
+/// Returns the user data script, with logical IDs in place of the values that CloudFormation resolves.
 pub(crate) fn user_data(template: &Value) -> String {
     let parts = launch_data(template)["UserData"]["Fn::Base64"]["Fn::Join"][1].as_array().unwrap().iter();
     parts

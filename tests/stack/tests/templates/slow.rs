@@ -1,4 +1,4 @@
-//! Checks by independent tools.
+//! Checks of the templates with cfn-lint and an IAM simulator.
 
 mod lint;
 mod permissions;

@@ -1,4 +1,4 @@
-//! Invalid input is refused with its cause, and nothing interprets the user's text.
+//! Invalid input is rejected with its cause, and user-supplied text is never expanded by CloudFormation or the shell.
 
 use crate::project::{Project, user_data};
 use serde_json::{Value, json};

@@ -15,7 +15,7 @@ pub(super) fn check(cluster: &Cluster, namespace: &str) -> Result<()> {
     check_iam(cluster, namespace)
 }
 
-/// The first workload still serves, and the add-ons need no second apply.
+/// Checks that the first workload still serves, and that the add-ons need no second apply.
 pub(super) fn check_unchanged(cluster: &Cluster) -> Result<()> {
     check_traffic(cluster, "frontend")?;
     let plan = cluster.addons("plan")?;

@@ -102,7 +102,7 @@ impl Cluster {
     }
 }
 
-/// One bridge and subnet per machine, and a static route to the other machine's Pods.
+/// Configures one bridge and subnet per machine, and a static route to the other machine's Pods.
 fn configure_pod_network(machine: &Machine, number: u8, peer: u8) -> Result<()> {
     let ipam = json!({"type": "host-local", "subnet": format!("10.88.{number}.0/24")});
     let bridge = json!({"type": "bridge", "isDefaultGateway": true, "hairpinMode": true, "ipam": ipam});

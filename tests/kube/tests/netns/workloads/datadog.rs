@@ -39,7 +39,7 @@ pub(super) fn check(cluster: &Cluster) -> Result<()> {
     Ok(())
 }
 
-/// Boot and join succeed before the key and the agent exist.
+/// Enables Datadog. `boot` and `join` must succeed before the API key and the agent exist.
 fn enable(machine: &Machine, command: &str) -> Result<()> {
     let file = fs_err::read_to_string(machine.file("/etc/kubernetes/clusters.yaml"))?
         .replace("enabled: {", "enabled: {datadog: true, ")

@@ -65,7 +65,7 @@ pub(super) fn apply(account: &Account) -> Result<()> {
     })
 }
 
-/// Reading a Secret needs the original encryption key.
+/// Reads the test Secret, which requires the original encryption key.
 pub(super) fn verify_secret(account: &Account) -> Result<()> {
     let text = account.kubectl(&["get", "secret/greeting", "--template={{.data.text | base64decode}}"])?;
     ensure!(text == "hello", "the Secret holds {text:?}");
@@ -75,7 +75,7 @@ pub(super) fn verify_secret(account: &Account) -> Result<()> {
 pub(super) fn down(account: &Account) -> Result<()> {
     let cloud = &account.cloud;
     let mut secrets = parameter_names(account)?;
-    // The next `up` checks version skew against the backups with this output.
+    // `down` keeps the `kubernetes_version` output, which the next `up` uses to check version skew against the backups.
     secrets.retain(|name| !name.contains("/outputs/") || name.ends_with("/kubernetes_version"));
     ensure!(secrets.iter().any(|name| name.ends_with("/pki/ca.key")), "{secrets:?}");
     kill_at_each(account, DOWN, &["ec2:DeleteRoute", "cloudformation:DeleteStack"])?;

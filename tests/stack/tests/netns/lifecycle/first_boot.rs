@@ -44,7 +44,7 @@ pub(super) fn replacement_retries(account: &Account, killed: &Instance) -> Resul
     wait("the replacement to boot", "systemctl is-active control-plane-boot").map(drop)
 }
 
-/// Reads the journals of the controllers that a roll has replaced.
+/// Checks in the journals of the controllers that a roll has replaced that each API server stopped before its etcd.
 pub(super) fn api_servers_stopped_before_etcd(account: &Account) -> Result<()> {
     let running = account.controllers()?;
     let mut checked = 0;

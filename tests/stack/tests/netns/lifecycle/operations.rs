@@ -83,7 +83,7 @@ pub(super) fn pause_and_resume(account: &Account) -> Result<()> {
     wait_until_healthy(account)
 }
 
-/// Starts the controllers by hand after `pause`, then stops and starts them by hand.
+/// Scales the controllers' Auto Scaling groups directly: up after a `pause`, then to zero and up again.
 pub(super) fn scale_by_hand(account: &Account) -> Result<()> {
     let controllers = account.controllers()?;
     let scale =
@@ -105,7 +105,7 @@ fn kill(account: &Account, arguments: &[&str], points: &[Point<'_>]) -> Result<(
     Ok(())
 }
 
-/// Only the EC2 API fails for the zone, so all three controllers stay healthy.
+/// Checks `status` while the EC2 API fails for one zone. Nothing else fails, so all three controllers stay healthy.
 pub(super) fn status_during_a_zone_outage(account: &Account) -> Result<()> {
     wait_until_healthy(account)?;
     let zone = account.controllers()?.remove(0).zone;

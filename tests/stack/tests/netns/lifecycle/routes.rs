@@ -67,7 +67,8 @@ fn fail_leader(
     Ok(())
 }
 
-/// Zones without a controller use the first one.
+/// Waits until each zone routes to its own controller, and returns the targets. Zones without a controller use the
+/// first one.
 fn wait_until_home(account: &Account) -> Result<Vec<String>> {
     wait_for(TIMEOUT, "each zone to route to its own controller", || {
         let (controllers, targets) = (account.controllers()?, targets(account)?);
@@ -79,7 +80,7 @@ fn wait_until_home(account: &Account) -> Result<Vec<String>> {
     })
 }
 
-/// The route's target in each zone's table.
+/// Returns the target of the Service CIDR route in each zone's route table.
 fn targets(account: &Account) -> Result<Vec<String>> {
     let response = account.cloud.call("ec2:DescribeRouteTables", &[])?;
     let target = |id: &str| {
@@ -90,7 +91,7 @@ fn targets(account: &Account) -> Result<Vec<String>> {
     account.route_tables.iter().map(|id| target(id).with_context(|| format!("{id} has no Service route"))).collect()
 }
 
-/// The instance behind each route change so far.
+/// Returns the ID of the calling instance for each `ReplaceRoute` so far.
 fn route_writes(account: &Account) -> Vec<String> {
     let calls = account.cloud.calls().into_iter();
     calls.filter(|call| call.action == "ec2:ReplaceRoute").filter_map(|call| call.instance).collect()

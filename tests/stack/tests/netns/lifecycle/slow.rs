@@ -1,4 +1,4 @@
-//! The order of the steps.
+//! The lifecycle test, which runs the steps in order on one cluster.
 
 use super::{deployment, first_boot, operations, routes};
 use anyhow::{Context as _, Result, anyhow, ensure};

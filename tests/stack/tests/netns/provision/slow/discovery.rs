@@ -1,4 +1,4 @@
-//! An account that the Pulumi modules have tagged.
+//! Resource discovery in an account that the Pulumi modules have tagged.
 
 use crate::provision::account::{ENVIRONMENT, UP, assert_error, assert_up_to_date, finish, outputs};
 use anyhow::Result;

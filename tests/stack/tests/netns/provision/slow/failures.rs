@@ -1,4 +1,4 @@
-//! Failures in the middle of a command, and the rerun that follows each.
+//! Failures in the middle of a command, and the rerun that recovers from each.
 
 use crate::provision::account::{
     DOWN, ENVIRONMENT, SECRETS, UP, add_backup, assert_error, assert_up_to_date, capacities, finish, ids, outputs,
@@ -44,7 +44,7 @@ fn each_failure_names_its_cause_and_a_rerun_recovers() -> Result<()> {
 fn up_tolerates_stale_reads_of_everything_that_it_creates() -> Result<()> {
     let account = Account::start("provision-stale-reads", Machines::Idle)?;
     account.cloud.configure(|conditions| conditions.stale_reads = 2);
-    // With a stale capacity of 0, it would take the cluster for paused and not wait for the API.
+    // If `up` believed a stale capacity of 0, it would treat the cluster as paused and not wait for the API.
     assert_error(&account.run(&["up", "--yes", "--timeout", "20s"])?, 75, &["ApiUnreachable", "3 of 3"]);
     assert_eq!(capacities(&account)?, ["1"; 3]);
     account.cloud.configure(|conditions| conditions.stale_reads = 0);

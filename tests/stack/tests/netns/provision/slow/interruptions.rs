@@ -1,4 +1,4 @@
-//! SIGKILL between a request taking effect and its response.
+//! Kills `up` and `down` after a request has taken effect but before its response arrives, and reruns them.
 
 use crate::provision::account::{
     DOWN, PURGE, UP, add_backup, assert_up_to_date, capacities, finish, ids, parameters, statuses, versions,
@@ -15,7 +15,7 @@ const PUT_PARAMETER: Point<'_> = Request("ssm:PutParameter");
 const DELETE_PARAMETER: Point<'_> = Request("ssm:DeleteParameter");
 const SCALE: Point<'_> = Request("autoscaling:SetDesiredCapacity");
 const LOCK: Point<'_> = Request("s3:PutObject");
-/// Follows the lock and the eight secrets that remain after two kills.
+/// The package upload. It follows the writes of the lock and of the eight secrets that remain after two kills.
 const PACKAGE: Point<'_> = Point::Write(10);
 
 /// Kills one run at each point in turn, then lets a run complete.
