@@ -15,21 +15,21 @@ use e2d::admin::v1::{SaveSnapshotReply, SaveSnapshotRequest};
 use e2d_etcd::durable::size_bytes;
 use std::time::{Duration, Instant};
 
-/// How many runs of each size, if nobody says.
+/// Default number of runs per database size.
 const RUNS: usize = 7;
-/// The sizes of the database, in MB.
+/// Database sizes in MB.
 const SIZES: [u64; 2] = [256, 1000];
-/// How much more than by hand it may take.
+/// Maximum ratio of e2d's wall and CPU time to the baseline's.
 const GOAL_COST: f64 = 1.1;
-/// Resident memory of e2d, in MB of a million bytes.
+/// Maximum resident memory of e2d, in MB (10^6 bytes).
 const GOAL_MEMORY_MB: f64 = 64.0;
-/// How much slower writes may be meanwhile.
+/// Maximum ratio of put p99 during a snapshot to put p99 without one.
 const GOAL_WRITES: f64 = 1.5;
-/// The pause between the beginnings of two writes, while their times are taken.
+/// Interval between writes while put latency is measured.
 const EVERY: Duration = Duration::from_millis(5);
-/// The same, while it is measured what an hour uploads.
+/// Interval between writes while the hourly upload volume is measured.
 const EVERY_OF_AN_HOUR: Duration = Duration::from_millis(10);
-/// How long that is measured.
+/// Length of the sample from which the hourly upload volume is extrapolated.
 const PART_OF_AN_HOUR: Duration = Duration::from_mins(1);
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
@@ -52,7 +52,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     Ok(())
 }
 
-/// What one way of taking a backup took, run by run.
+/// Samples for one method of taking a snapshot.
 struct Way {
     wall: Series,
     processor: Series,
@@ -71,7 +71,7 @@ impl Way {
     }
 }
 
-/// Seconds on the wall and of the processor.
+/// Wall and CPU time, in seconds.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Cost {
     pub(crate) wall: f64,
@@ -141,7 +141,7 @@ async fn size(run: &Run, record: &mut Record, megabytes: u64) -> Result<()> {
     cluster.well()
 }
 
-/// Does something while clients write; also says in how many milliseconds 99 of 100 of their writes were acknowledged.
+/// Runs `work` under write load. Returns its result and the p99 put latency in milliseconds.
 async fn under_writes<T>(address: &str, work: impl Future<Output = Result<T>>) -> Result<(T, f64)> {
     let writer = Writer::start(address, EVERY, numbered("bench/put/".into())).await?;
     let done = work.await?;
@@ -151,9 +151,9 @@ async fn under_writes<T>(address: &str, work: impl Future<Output = Result<T>>) -
 }
 
 pub(crate) struct Taken {
-    /// Until the archive was in the store.
+    /// Cost until the snapshot was in the store.
     stored: Cost,
-    /// Until it was read back as well.
+    /// Cost until the snapshot was also verified.
     pub(crate) verified: Cost,
     before_mb: f64,
     pub(crate) peak_mb: f64,
@@ -186,7 +186,7 @@ pub(crate) async fn archive(cluster: &mut Supervised<'_>, n: u8, data: Data) -> 
     Ok(Taken { stored, verified, before_mb, peak_mb: usage::peak_mb(pid)?, reply })
 }
 
-/// How many archives there are: the manifest is written last.
+/// Counts complete snapshots by their manifests, which are written last.
 fn manifests(archives: &Utf8Path) -> Result<usize> {
     let mut count = 0;
     for epoch in archives.read_dir_utf8()? {
@@ -196,7 +196,7 @@ fn manifests(archives: &Utf8Path) -> Result<usize> {
     Ok(count)
 }
 
-/// What a person types.
+/// Measures the baseline: `etcdctl snapshot save` followed by `zstd -1`.
 async fn type_it(cluster: &Supervised<'_>, n: u8, programs: &Programs) -> Result<Cost> {
     let file = cluster.machines.folder().join("by-hand.db");
     let endpoint = format!("http://{}:2379", cluster.machines.address(n));
@@ -211,7 +211,7 @@ async fn type_it(cluster: &Supervised<'_>, n: u8, programs: &Programs) -> Result
     Ok(Cost { wall, processor: usage::ended_children()? - before })
 }
 
-/// What is uploaded in an hour, reckoned from a part of it.
+/// Extrapolates the hourly upload volume from one snapshot and the deltas written during `span`.
 async fn hour(cluster: &Supervised<'_>, data: Data, archive_bytes: u64, span: Duration) -> Result<Series> {
     let address = cluster.machines.address(1);
     let segments = cluster.stored().join("segments");

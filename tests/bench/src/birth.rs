@@ -10,12 +10,12 @@ use crate::timeline;
 use anyhow::{Result, ensure};
 use std::time::Instant;
 
-/// How many pairs, if nobody says.
+/// Default number of runs per cluster kind.
 const PAIRS: usize = 12;
-/// What e2d may add to the floor, in seconds.
+/// Maximum time that e2d may add to the baseline, in seconds.
 const MAY_ADD: f64 = 0.5;
 
-/// Who is born.
+/// The kind of cluster to bootstrap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Kind {
     Plain,
@@ -64,7 +64,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     Ok(())
 }
 
-/// Holds the median against baseline.
+/// Compares the median with the baseline's.
 fn against(floor: &Series, series: &Series) -> Verdict {
     let added = series.median().zip(floor.median()).map(|(own, floor)| own - floor);
     let mut verdict = Verdict::at_most(&format!("{}: median ≤ baseline + 0.5 s", series.name), added, MAY_ADD, "s");
@@ -112,7 +112,7 @@ async fn once(run: &Run, kind: Kind) -> Result<(f64, Vec<String>)> {
     Ok((seconds(begun, at), told))
 }
 
-/// The write is there, whomever one asks.
+/// Checks that the first write is readable on every member.
 async fn is_there(addresses: &[String]) -> Result<()> {
     for address in addresses {
         let client = member::client(address).await?;

@@ -13,17 +13,17 @@ use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 use std::time::Instant;
 
-/// The sizes of the database in MB, and how many runs, if nobody says.
+/// Each database size in MB, with its default number of runs.
 const SIZES: [(u64, usize); 2] = [(256, 10), (1000, 5)];
-/// How many changes are recorded behind the smaller archive.
+/// Number of changes written to deltas after the smaller snapshot.
 const CHANGES: u64 = 1_000_000;
-/// How many runs with them, if nobody says.
+/// Default number of runs that include those changes.
 const RUNS_WITH_CHANGES: usize = 5;
 /// The goal, relative to the baseline.
 const GOAL: f64 = 0.8;
 /// The goal with a million changes, relative to e2d without them.
 const GOAL_WITH_CHANGES: f64 = 2.0;
-/// Where the changes are.
+/// Key prefix of the changes.
 const CHANGED: &str = "bench/changes/";
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
@@ -130,7 +130,7 @@ impl Times {
     }
 }
 
-/// What was there before: one node, which is gone, and its store.
+/// The stopped single-node cluster whose backup store each run restores from.
 struct Before<'a> {
     cluster: Supervised<'a>,
     data: Data,
@@ -152,7 +152,7 @@ impl<'a> Before<'a> {
         Ok(Self { cluster, data, store, archive })
     }
 
-    /// Goes on where it ended, with many small changes.
+    /// Restarts the node, writes many small changes, waits until deltas hold them, and stops the node again.
     async fn change(&mut self) -> Result<()> {
         self.cluster.start_all()?;
         self.cluster.whole(&[1]).await?;
@@ -166,17 +166,17 @@ impl<'a> Before<'a> {
     }
 }
 
-/// The newest archive's data.
+/// Returns the data file of the latest snapshot.
 fn newest(store: &Utf8Path) -> Result<Utf8PathBuf> {
     let mut found = Vec::new();
     for epoch in store.join("archives").read_dir_utf8()? {
         found.extend(epoch?.path().read_dir_utf8()?.flatten().map(camino::Utf8DirEntry::into_path));
     }
-    // Names are in the order of revisions.
+    // Snapshot names sort by revision.
     found.into_iter().filter(|path| path.extension() == Some("zst")).max().context("no archive")
 }
 
-/// Three empty machines, and a copy of the store.
+/// Times an e2d restore onto three empty machines from a copy of the store. Returns the log timeline.
 async fn back(run: &Run, before: &Before<'_>, changes: u64, times: &mut Times) -> Result<Vec<String>> {
     let mut cluster = Supervised::new(&run.network, &run.programs, Store::Folder, &[])?;
     let copied = Command::new("cp").args(["-r", &format!("{}/.", before.store), cluster.stored().as_str()]).status()?;

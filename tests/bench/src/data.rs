@@ -12,27 +12,26 @@ use std::fmt::Write as _;
 use std::sync::LazyLock;
 use tokio::task::JoinSet;
 
-/// What the data set is, for a record.
+/// Description of the data set, for the benchmark results.
 pub(crate) const ABOUT: &str = "Kubernetes-like 5 kB objects that compress 5:1 with zstd -1";
-/// An object: `%` stands for 16 digits that no other object has, `#` for one of 500 numbers.
+/// Object template. `%` is replaced by 16 random hex digits, and `#` by a random number below 500.
 const TEMPLATE: &str = include_str!("../data/object.json");
 const FOLDER: &str = "/registry/pods/";
-/// How many objects are written or read by one call: less than a megabyte.
+/// Objects per request, which keeps a request under 1 MB.
 const TOGETHER: u64 = 100;
-/// How many calls are under way at once.
+/// Maximum number of concurrent requests.
 const AT_ONCE: usize = 8;
-/// How many calls lie between two looks at the size of the database.
+/// Number of batches written between two checks of the database size.
 const BETWEEN_LOOKS: u64 = 40;
 
-/// Objects from number 0 on.
+/// A data set of the objects numbered `0..objects`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Data {
-    /// How many there are.
     pub(crate) objects: u64,
 }
 
 impl Data {
-    /// Writes objects until the database has so many megabytes.
+    /// Writes objects until the database reaches the given size.
     pub(crate) async fn write(address: &str, megabytes: u64) -> Result<Self> {
         let client = member::client(address).await?;
         let mut objects = 0;
@@ -47,7 +46,7 @@ impl Data {
         Ok(Self { objects })
     }
 
-    /// Whether all objects are there, and as they were written.
+    /// Checks that every object is present and unchanged.
     pub(crate) async fn check(self, address: &str) -> Result<()> {
         let client = member::client(address).await?;
         let mut reads = JoinSet::new();
@@ -66,14 +65,14 @@ impl Data {
     }
 }
 
-/// How many keys begin like this.
+/// Counts the keys with this prefix.
 pub(crate) async fn count(client: &Client, prefix: &str) -> Result<u64> {
     let options = GetOptions::new().with_prefix().with_count_only();
     let (answer, _) = until("a count", async || Ok(client.raw().get(prefix, Some(options.clone())).await?)).await?;
     Ok(answer.count().cast_unsigned())
 }
 
-/// Writes in transactions, some at once.
+/// Writes each batch in one transaction, several of them concurrently.
 pub(crate) async fn put_all(client: &Client, puts: impl Iterator<Item = Vec<(String, String)>>) -> Result<()> {
     let mut writes = JoinSet::new();
     for puts in puts {
@@ -104,12 +103,12 @@ async fn check(client: Client, first: u64, end: u64) -> Result<()> {
     Ok(())
 }
 
-/// The key of an object. Keys are in the order of numbers.
+/// Returns the key of object `n`. Keys sort by number.
 pub(crate) fn key(n: u64) -> String {
     format!("{FOLDER}{n:010}")
 }
 
-/// An object.
+/// Returns the value of object `n`.
 pub(crate) fn value(n: u64) -> String {
     static PARTS: LazyLock<Vec<String>> = LazyLock::new(|| {
         let line: String = TEMPLATE.lines().map(str::trim).collect();
@@ -128,7 +127,7 @@ pub(crate) fn value(n: u64) -> String {
     object
 }
 
-/// The next of a row of numbers without any pattern (splitmix64).
+/// Returns the next pseudorandom number (splitmix64).
 pub(crate) fn noise(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
     let mixed = (*state ^ (*state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

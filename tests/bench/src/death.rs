@@ -12,19 +12,18 @@ use etcd_client::GetOptions;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-/// How many deaths, if nobody says: with a folder, and with a bucket.
+/// Default number of crashes with a directory store, and with an S3 store.
 const DEATHS: (usize, usize) = (160, 40);
-/// How many pauses.
+/// Number of runs that pause the cluster first.
 const PAUSES: usize = 10;
-/// How many deaths a cluster goes through before another one is born.
+/// Number of crashes after which the cluster is replaced by a newly bootstrapped one.
 const LIVES: usize = 20;
-/// In seconds.
+/// Maximum RPO at p99, in seconds.
 const GOAL: f64 = 2.0;
-/// The pause between the beginnings of two writes.
 const EVERY: Duration = Duration::from_millis(10);
-/// The random moment lies in this span: three times as long as changes are gathered by default.
+/// The crash happens at a random time in this window, which is three times the default delta interval.
 const WITHIN: Duration = Duration::from_secs(3);
-/// What each life writes is kept below this.
+/// Prefix of the keys that all runs write.
 const FOLDER: &str = "bench/lives/";
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
@@ -59,14 +58,14 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     Ok(())
 }
 
-/// What comes before the machines go.
+/// Whether the cluster is paused before its machines are powered off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Death,
     Pause,
 }
 
-/// Clusters that live, die and come back.
+/// Destroys and restores clusters `count` times, and adds the seconds of writes lost each time to `series`.
 async fn lives(run: &Run, store: Store, count: usize, end: End, series: &mut Series) -> Result<()> {
     let mut state = count as u64;
     while series.samples.len() < count {
@@ -86,7 +85,8 @@ async fn lives(run: &Run, store: Store, count: usize, end: End, series: &mut Ser
     Ok(())
 }
 
-/// One life, up to the next: how many seconds of it were lost. `kept` is how many writes of earlier lives are there.
+/// Writes, destroys the cluster and restores it. Returns the seconds of writes lost. `kept` counts the surviving writes
+/// of earlier cycles.
 async fn live(cluster: &mut Supervised<'_>, turn: usize, moment: Duration, end: End, kept: &mut u64) -> Result<f64> {
     let seats = cluster.seats();
     let through = cluster.machines.address(seats[turn % seats.len()]);
@@ -118,15 +118,15 @@ async fn live(cluster: &mut Supervised<'_>, turn: usize, moment: Duration, end: 
     lost(&acks, &there, died)
 }
 
-/// How many seconds of acknowledged writes are not there. `acks` are in the order of revisions.
+/// Returns the seconds of acknowledged writes that the restore lost. `acks` must be sorted by revision.
 fn lost(acks: &[Ack], there: &BTreeSet<u64>, died: Instant) -> Result<f64> {
     let Some(first) = acks.first() else { return Ok(0.0) };
-    // Where death came right after the life's first archive, which has what was there before these writes.
+    // This is 0 if the crash came right after the epoch's first snapshot, which predates these writes.
     let kept = acks.iter().rposition(|ack| there.contains(&ack.number)).map_or(0, |newest| newest + 1);
     if let Some(missing) = acks[..kept].iter().find(|ack| !there.contains(&ack.number)) {
         bail!("write {} is missing, and a later one is there", missing.number);
     }
-    // An acknowledgement that was on its way may be read a little after the death.
+    // An acknowledgement in flight may arrive shortly after the crash.
     let last = acks.iter().map(|ack| ack.at).max().unwrap_or(died).min(died);
     let since = kept.checked_sub(1).map_or(first.begun, |newest| acks[newest].at);
     Ok(if kept == acks.len() { 0.0 } else { seconds(since, last) })

@@ -12,16 +12,16 @@ use crate::writer::{Writer, numbered};
 use anyhow::{Context, Result, ensure};
 use std::time::{Duration, Instant};
 
-/// How many runs of each kind, if nobody says.
+/// Default number of runs per transfer method.
 const RUNS: usize = 15;
-/// In milliseconds.
+/// Maximum gap between acknowledgements, in milliseconds.
 const GOAL: f64 = 200.0;
-/// The pause between the beginnings of two writes. They overlap: none waits for another.
+/// Interval between the starts of two writes. A write does not wait for the previous one.
 const EVERY: Duration = Duration::from_millis(5);
-/// How long is written before and after.
+/// How long the client writes before the transfer, and again after it.
 const AROUND: Duration = Duration::from_secs(2);
 
-/// What the hand-over is done by.
+/// What triggers the leadership transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum By {
     Sigterm,
@@ -74,7 +74,7 @@ async fn supervised(run: &Run, record: &mut Record, runs: usize, by: By, name: &
     cluster.start_all()?;
     for turn in 1..=runs {
         let before = cluster.whole(&MEMBERS).await?;
-        // A member that has just come is no heir yet.
+        // A member that has just joined is not yet eligible as the transferee.
         rest(SETTLED).await?;
         let (through, _) = others(before.leader, turn);
         let address = cluster.machines.address(through);
@@ -107,18 +107,18 @@ async fn supervised(run: &Run, record: &mut Record, runs: usize, by: By, name: &
     Ok(())
 }
 
-/// Both that do not lead, in turns.
+/// Returns the two followers, in an order that alternates with `turn`.
 fn others(leader: u8, turn: usize) -> (u8, u8) {
     let others: Vec<u8> = MEMBERS.into_iter().filter(|n| *n != leader).collect();
     (others[turn % 2], others[(turn + 1) % 2])
 }
 
-/// What a turn writes.
+/// Returns the key prefix of one run.
 fn prefix(turn: usize) -> String {
     format!("bench/hand-over/{turn:03}/")
 }
 
-/// Ends the writing, and tells the longest time between two acknowledgements, in milliseconds.
+/// Stops the writer and returns the longest time between two acknowledgements, in milliseconds.
 async fn gap(writer: Writer, address: &str, turn: usize) -> Result<f64> {
     let acks = writer.finish().await?;
     let there = data::count(&member::client(address).await?, &prefix(turn)).await?;

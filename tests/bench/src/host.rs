@@ -7,21 +7,20 @@ use std::io::Write;
 use std::process::Command;
 use std::time::Instant;
 
-/// How many small writes tell how fast the disk is.
+/// Number of `fdatasync` calls sampled to measure disk latency.
 const SYNCS: usize = 50;
 
-/// Where a benchmark ran.
+/// The machine that a benchmark ran on.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Host {
-    /// The processor, and how many of its cores.
+    /// CPU model and number of cores.
     pub(crate) processor: String,
-    /// Memory, in MB.
     pub(crate) memory_mb: u64,
-    /// The kernel.
+    /// Kernel release.
     pub(crate) kernel: String,
-    /// How long 4 KiB take to reach the disk of the clusters, in the middle, in milliseconds.
+    /// Median `fdatasync` latency for 4 KiB on the clusters' disk, in milliseconds.
     pub(crate) sync_ms: f64,
-    /// How busy the machine was before: the load average of one minute.
+    /// One-minute load average before the benchmark.
     pub(crate) load: f64,
     /// The version of e2d, and its commit.
     pub(crate) e2d: String,
@@ -30,7 +29,6 @@ pub(crate) struct Host {
 }
 
 impl Host {
-    /// Looks.
     pub(crate) fn look(programs: &Programs) -> Result<Self> {
         let cpus = fs_err::read_to_string("/proc/cpuinfo")?;
         let model = cpus.lines().find_map(|line| line.strip_prefix("model name")).unwrap_or("unknown");
@@ -49,7 +47,7 @@ impl Host {
     }
 }
 
-/// One line of `/proc/meminfo` or `/proc/PID/status`, in KB.
+/// Parses the field `name` of `/proc/meminfo` or `/proc/PID/status`, in KB.
 pub(crate) fn memory_kb(text: &str, name: &str) -> Option<u64> {
     let line = text.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(':'))?;
     line.split_whitespace().next()?.parse().ok()
@@ -73,7 +71,7 @@ fn first_line(text: &str) -> &str {
     text.lines().next().unwrap_or_default().trim()
 }
 
-/// What a program prints.
+/// Runs a command and returns its stdout.
 pub(crate) fn says(command: &mut Command) -> Result<String> {
     let output = command.output().with_context(|| format!("cannot start {command:?}"))?;
     let text = String::from_utf8_lossy(&output.stdout).into_owned();

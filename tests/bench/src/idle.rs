@@ -11,15 +11,15 @@ use anyhow::{Context, Result, ensure};
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-/// How long a cluster is left alone before it counts as at rest.
+/// Time for a cluster to become idle before the measurement starts.
 const SETTLE: Duration = Duration::from_secs(20);
-/// How long is measured.
+/// Length of the measurement under e2d.
 const SPAN: Duration = Duration::from_mins(2);
-/// How long plain etcd is measured, for comparison.
+/// Length of the baseline measurement of plain etcd.
 const SPAN_PLAIN: Duration = Duration::from_mins(1);
-/// Resident memory, in MB of a million bytes.
+/// Maximum resident memory, in MB (10^6 bytes).
 const MEMORY_MB: f64 = 30.0;
-/// Of one core, in percent.
+/// Maximum CPU use, in percent of one core.
 const CORE_PERCENT: f64 = 0.3;
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
@@ -84,7 +84,7 @@ fn percent(processor: f64, seconds: f64) -> f64 {
     processor / seconds * 100.0
 }
 
-/// Plain etcd, left to itself.
+/// Measures the CPU use of idle etcd without e2d.
 async fn alone(run: &Run) -> Result<Series> {
     let mut series = Series::new("plain etcd, share of a core", "%");
     let mut cluster = Plain::new(&run.network, &run.programs)?;
@@ -108,7 +108,7 @@ async fn alone(run: &Run) -> Result<Series> {
     Ok(series)
 }
 
-/// The etcd beside each e2d.
+/// Returns the PID of etcd on each member's machine.
 fn etcds(machines: &Machines<'_>) -> Result<BTreeMap<u8, u32>> {
     let mut found = BTreeMap::new();
     for n in MEMBERS {
@@ -118,7 +118,7 @@ fn etcds(machines: &Machines<'_>) -> Result<BTreeMap<u8, u32>> {
     Ok(found)
 }
 
-/// The processor time of each, in seconds.
+/// Returns the CPU time of each process, in seconds.
 fn processor<'a>(pids: impl Iterator<Item = &'a u32>) -> Result<Vec<f64>> {
     pids.map(|pid| usage::processor(*pid)).collect()
 }

@@ -13,21 +13,21 @@ use std::os::unix::process::CommandExt;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// How many machines there are; clusters have three members.
+/// Number of machines: three members and one spare.
 pub(crate) const MACHINES: u8 = 4;
-/// The members' machines.
+/// The machines that host the initial members.
 pub(crate) const MEMBERS: [u8; 3] = [1, 2, 3];
 
-/// Where the real programs are.
+/// Paths of the binaries under test.
 #[derive(Clone, Debug)]
 pub(crate) struct Programs {
-    /// The e2d that is measured.
+    /// The e2d binary to measure.
     pub(crate) e2d: Utf8PathBuf,
-    /// The folder of etcd.
+    /// The directory that contains etcd, etcdctl and etcdutl.
     pub(crate) etcd: Utf8PathBuf,
 }
 
-/// The machines of one cluster, its folder, and its processes.
+/// The machines of one cluster, with its scratch directory and processes.
 pub(crate) struct Machines<'a> {
     network: &'a Network,
     folder: Option<tempfile::TempDir>,
@@ -37,7 +37,7 @@ pub(crate) struct Machines<'a> {
 }
 
 impl<'a> Machines<'a> {
-    /// An empty folder, and machines on which nothing runs.
+    /// Creates an empty scratch directory. Starts no process.
     pub(crate) fn new(network: &'a Network) -> Result<Self> {
         let base = std::env::var_os("E2D_TEST_SCRATCH").map_or_else(std::env::temp_dir, Into::into);
         let folder = tempfile::Builder::new().prefix("e2d-bench-").tempdir_in(base)?;
@@ -45,35 +45,32 @@ impl<'a> Machines<'a> {
         Ok(Self { network, folder: Some(folder), path, running: BTreeMap::new(), well: false })
     }
 
-    /// The cluster's folder.
+    /// Returns the cluster's scratch directory.
     pub(crate) fn folder(&self) -> &Utf8Path {
         &self.path
     }
 
-    /// Where the member on a machine keeps its data.
     pub(crate) fn data_dir(&self, n: u8) -> Utf8PathBuf {
         self.path.join(format!("n{n}"))
     }
 
-    /// The log of what runs on a machine.
+    /// Returns the path of the log file of machine `n`.
     pub(crate) fn log(&self, n: u8) -> Utf8PathBuf {
         self.path.join(format!("n{n}.log"))
     }
 
-    /// The network between the machines.
     pub(crate) fn network(&self) -> &'a Network {
         self.network
     }
 
-    /// A machine's address.
     pub(crate) fn address(&self, n: u8) -> String {
         self.network.node(n).address().to_string()
     }
 
-    /// A command on a machine.
+    /// Builds a command that runs in the network namespace of machine `n`.
     pub(crate) fn command(&self, n: u8, program: &Utf8Path) -> Command {
         let mut command = self.network.node(n).command(program);
-        // What is set for benchmarks is none of e2d's and etcd's.
+        // The benchmark's own environment variables must not configure e2d or etcd.
         let ours = |name: &str| ["E2D_", "ETCD_", "ETCDCTL_"].iter().any(|prefix| name.starts_with(prefix));
         for (name, _) in std::env::vars().filter(|(name, _)| ours(name)) {
             command.env_remove(name);
@@ -82,24 +79,24 @@ impl<'a> Machines<'a> {
         command
     }
 
-    /// Starts the one process of a machine.
+    /// Starts the main process of machine `n`.
     pub(crate) fn run(&mut self, n: u8, command: &mut Command) -> Result<()> {
         let process = Process::spawn(&format!("n{n}"), command, &self.log(n))?;
         self.running.insert(n, process);
         Ok(())
     }
 
-    /// The process of a machine.
+    /// Returns the main process of machine `n`.
     pub(crate) fn process(&mut self, n: u8) -> Option<&mut Process> {
         self.running.get_mut(&n)
     }
 
-    /// Takes the power of a machine: everything on it is gone at once. Returns the moment before.
+    /// Simulates a power loss by killing every process on the machine. Returns the time just before the kill.
     pub(crate) fn power_off(&mut self, n: u8) -> Result<Instant> {
         self.power_off_all(&[n])
     }
 
-    /// Takes the power of several machines at one moment. Returns the moment before.
+    /// Simulates a simultaneous power loss on several machines. Returns the time just before the kill.
     pub(crate) fn power_off_all(&mut self, machines: &[u8]) -> Result<Instant> {
         let mut children = Vec::new();
         for n in machines {
@@ -122,17 +119,17 @@ impl<'a> Machines<'a> {
                 std::thread::sleep(Duration::from_millis(1));
             }
         }
-        // One that had ended before makes another story of it.
+        // Fail if a process had already exited, because the run then tested a different scenario.
         killed.into_iter().collect::<Result<()>>()?;
         Ok(at)
     }
 
-    /// Takes the disk of a machine that is off.
+    /// Deletes the data directory of a powered-off machine.
     pub(crate) fn wipe(&self, n: u8) -> Result<()> {
         Ok(fs_err::remove_dir_all(self.data_dir(n))?)
     }
 
-    /// The processes on a machine but the one that we started there.
+    /// Returns the PIDs on machine `n`, except that of its main process.
     pub(crate) fn others_on(&self, n: u8) -> Result<Vec<i32>> {
         let name = self.network.node(n).name();
         let output = Command::new("ip").args(["netns", "pids", name]).output()?;
@@ -144,7 +141,7 @@ impl<'a> Machines<'a> {
         Ok(pids.into_iter().filter(|pid| Some(pid.unsigned_abs()) != own).collect())
     }
 
-    /// Nothing here needs to be kept.
+    /// Marks the run as passed, so that its logs and data are deleted on drop.
     pub(crate) fn well(&mut self) {
         self.well = true;
     }
@@ -152,7 +149,7 @@ impl<'a> Machines<'a> {
 
 fn kill(pids: &[i32]) {
     for pid in pids.iter().copied().filter_map(Pid::from_raw) {
-        // It may have ended with its parent.
+        // The process may already have exited with its parent.
         let _ = kill_process(pid, Signal::KILL);
     }
 }

@@ -148,7 +148,6 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
     Ok(if well { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Prints what was found.
 #[expect(clippy::print_stdout, reason = "it is what was asked for")]
 fn tell(record: &Record) {
     for line in &record.timeline {

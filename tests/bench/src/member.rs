@@ -9,28 +9,27 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 
-/// How long one question may take.
 const WITHIN: Duration = Duration::from_secs(2);
-/// The keys of the data set.
+/// Key prefix of the incompressible data set.
 const DATA: &str = "bench/data/";
-/// The size of one of its values.
+/// Size of each value in that data set.
 const VALUE_BYTES: usize = 64 << 10;
-/// How many of them are written at once.
+/// Maximum number of concurrent puts.
 const AT_ONCE: usize = 8;
 
-/// A client of the member on a machine, connected when it is first used.
+/// Returns a client for the member at `address`. It connects on first use.
 pub(crate) async fn client(address: &str) -> Result<Client> {
     Ok(Client::new(Place::Tcp(format!("{address}:2379")), None, None).await?.within(WITHIN))
 }
 
-/// Writes once; returns the revision.
+/// Puts one key and returns the revision.
 pub(crate) async fn put(client: &Client, key: String, value: Vec<u8>) -> Result<i64> {
     let mut raw = client.raw();
     let answer = tokio::time::timeout(PATIENCE, raw.put(key, value, None)).await.context("no answer to a write")??;
     Ok(answer.header().context("an answer without a revision")?.revision())
 }
 
-/// Writes through whichever member takes it first; returns when it was acknowledged.
+/// Retries a write on all members concurrently, and returns the time of the first acknowledgement.
 pub(crate) async fn first_write(addresses: &[String]) -> Result<Instant> {
     let mut tries = JoinSet::new();
     for address in addresses {
@@ -72,27 +71,22 @@ pub(crate) async fn load(address: &str, megabytes: u64) -> Result<()> {
     Ok(())
 }
 
-/// Who votes and has run.
+/// Returns the IDs of the voters that have started at least once.
 pub(crate) fn voters(members: &[Member]) -> BTreeSet<u64> {
     members.iter().filter(|member| !member.learner && !member.name.is_empty()).map(|member| member.id.0).collect()
 }
 
-/// What a cluster answers when all its members vote, each serves linearizable reads, and all are of
-/// one cluster with one leader.
+/// A cluster in which every member is a voter, serves linearizable reads, and reports the same cluster ID and leader.
 pub(crate) struct Whole {
-    /// The ids of the voters.
+    /// Member IDs.
     pub(crate) voters: BTreeSet<u64>,
-    /// The machine of the leader.
+    /// The number of the leader's machine.
     pub(crate) leader: u8,
-    /// The revision through each of the asked machines.
+    /// The revision that the last queried member reported.
     pub(crate) revision: i64,
 }
 
-/// Asks once.
-///
-/// # Errors
-///
-/// It is not whole: says why.
+/// Queries each member once. Fails with the reason if the cluster is not healthy.
 pub(crate) async fn whole(addresses: &[(u8, String)]) -> Result<Whole> {
     let mut clusters = BTreeSet::new();
     let mut leaders = BTreeSet::new();

@@ -10,19 +10,18 @@ use anyhow::{Context, Result, ensure};
 use std::process::Command;
 use std::time::Instant;
 
-/// How many runs of each kind, if nobody says.
+/// Default number of runs per fault.
 const RUNS: usize = 20;
-/// In seconds.
+/// Maximum detection time at p95, in seconds.
 const GOAL: f64 = 3.0;
-/// How long is simulated, in hours.
 const HOURS: u32 = 24;
 
-/// How a machine goes.
+/// How a machine fails.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     /// e2d and etcd are killed.
     Killed,
-    /// All its packets vanish.
+    /// All its packets are dropped.
     Cut,
 }
 
@@ -92,11 +91,11 @@ async fn once(cluster: &mut Supervised<'_>, end: End, victim: u8, before: &Whole
     Ok(seconds(begun, at))
 }
 
-/// The part that is simulated: the simulator says what it counted.
+/// Runs the simulator's soak test and records its counts of false suspicions and evictions.
 fn simulate(run: &Run, record: &mut Record) -> Result<()> {
     let simulator = run.simulator.as_ref().context("the simulator is not built; run this by cargo xtask bench")?;
     run.say(&format!("simulating {HOURS} hours"));
-    // Its exit code says whether somebody was evicted; here that is a goal that was missed.
+    // Ignore the exit code: it reports an eviction, which is a missed goal here and not an error.
     let output = Command::new(simulator.as_str()).args(["--soak", &HOURS.to_string()]).output()?;
     let said = String::from_utf8_lossy(&output.stdout);
     let counted = said.lines().next().unwrap_or_default().to_owned();

@@ -21,7 +21,7 @@ Run one with `cargo xtask bench T1`, or all with `cargo xtask bench all`, as roo
 /// The heading of the page's last part, which is not generated.
 const KEPT_HEADING: &str = "\n## Other measurements\n";
 
-/// Writes the page `FOLDER.md` from the records in `folder`, and keeps its last part.
+/// Writes the page `DIR.md` from the JSON records in `dir`, and keeps its last part.
 pub(crate) fn write(folder: &Utf8Path) -> Result<()> {
     let mut paths = Vec::new();
     for entry in folder.read_dir_utf8()? {
@@ -30,7 +30,7 @@ pub(crate) fn write(folder: &Utf8Path) -> Result<()> {
             paths.push(path);
         }
     }
-    // T12 follows T9.
+    // Sort by length first, so that T12 follows T9.
     paths.sort_by_key(|path| (path.as_str().len(), path.clone()));
     let records = paths.iter().map(|path| Record::read(path)).collect::<Result<Vec<_>>>()?;
     let path = folder.with_extension("md");
@@ -42,7 +42,6 @@ fn kept_part(page: &str) -> &str {
     page.find(KEPT_HEADING).map_or("", |start| &page[start..])
 }
 
-/// The page.
 fn render(records: &[Record]) -> String {
     let mut page = INTRODUCTION.to_owned();
     page.push_str("\n| # | goal | measured | |\n|---|---|---|---|\n");

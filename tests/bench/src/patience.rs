@@ -6,16 +6,13 @@ use anyhow::{Context, Result, bail, ensure};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-/// How long a cluster may take for anything. Past it the run has failed, and has no speed.
+/// Timeout for any cluster operation. Exceeding it fails the run and invalidates its timings.
 pub(crate) const PATIENCE: Duration = Duration::from_mins(5);
-/// The pause between two looks at something that is measured.
 pub(crate) const PAUSE: Duration = Duration::from_millis(5);
 
-/// Asks `probe` until it answers, and returns the answer and when it came.
+/// Polls `probe` until it succeeds, and returns its value and the time of success.
 ///
-/// # Errors
-///
-/// Past [`PATIENCE`]: names `what` and the last error. Or: interrupted.
+/// Fails on an interrupt, or after [`PATIENCE`] with an error that names `what` and the last failure.
 pub(crate) async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Result<T>) -> Result<(T, Instant)> {
     let end = Instant::now() + PATIENCE;
     loop {
@@ -30,17 +27,13 @@ pub(crate) async fn until<T>(what: &str, mut probe: impl AsyncFnMut() -> Result<
     }
 }
 
-/// Waits until what one run has written is on the disk, so that the next one does not pay for it.
+/// Flushes one run's writes to disk and waits, so that they do not slow down the next run.
 pub(crate) async fn settle() -> Result<()> {
     rustix::fs::sync();
     rest(SETTLED / 3).await
 }
 
-/// Waits for something that takes its time.
-///
-/// # Errors
-///
-/// Its own. Or: not done within [`PATIENCE`], or interrupted.
+/// Awaits `work`. Fails on an interrupt, or if it takes longer than [`PATIENCE`].
 pub(crate) async fn patiently<T>(what: &str, work: impl Future<Output = Result<T>>) -> Result<T> {
     tokio::select! {
         done = work => done,
@@ -48,11 +41,7 @@ pub(crate) async fn patiently<T>(what: &str, work: impl Future<Output = Result<T
     }
 }
 
-/// Runs a program to its end, as somebody who types it.
-///
-/// # Errors
-///
-/// It failed: what it said. Or as [`patiently`].
+/// Runs a command to completion, within [`PATIENCE`]. If the command fails, the error includes its stderr.
 pub(crate) async fn typed(command: Command) -> Result<()> {
     let line = format!("{command:?}");
     let output = async { Ok(tokio::process::Command::from(command).kill_on_drop(true).output().await?) };
@@ -61,11 +50,7 @@ pub(crate) async fn typed(command: Command) -> Result<()> {
     Ok(())
 }
 
-/// Lets a cluster rest. A rest is part of what is measured, or keeps one run out of the next.
-///
-/// # Errors
-///
-/// Interrupted.
+/// Sleeps, as part of a measurement or to isolate one run from the next. Fails on an interrupt.
 pub(crate) async fn rest(time: Duration) -> Result<()> {
     let end = Instant::now() + time;
     while Instant::now() < end {

@@ -10,13 +10,13 @@ use crate::writer::{Writer, numbered};
 use anyhow::{Result, ensure};
 use std::time::{Duration, Instant};
 
-/// How many runs of each kind, if nobody says.
+/// Default number of runs per case.
 const RUNS: usize = 7;
-/// The size of the database, in MB.
+/// Database size.
 const MEGABYTES: u64 = 256;
-/// What T6 allows for a cold start of this size, and 10 s: to the first write, and to three voters.
+/// Maximum seconds until the first write, and until there are three voters: T6's allowance for a restore of this size,
+/// plus 10 s.
 const GOALS: (f64, f64) = (15.0 * 0.256 + 10.0, 25.0 * 0.256 + 10.0);
-/// The pause between the beginnings of two writes.
 const EVERY: Duration = Duration::from_millis(10);
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
@@ -59,7 +59,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     cluster.well()
 }
 
-/// In seconds.
+/// Durations in seconds.
 struct Took {
     pause: f64,
     write: f64,

@@ -10,30 +10,29 @@ use camino::Utf8Path;
 use e2d_testkit::Network;
 use tokio::task::JoinSet;
 
-/// By what its founders tell a cluster from others.
+/// The value of etcd's `--initial-cluster-token`.
 const TOKEN: &str = "bench";
 
-/// A cluster of plain etcd.
+/// An etcd cluster without e2d.
 pub(crate) struct Plain<'a> {
-    /// Its machines.
     pub(crate) machines: Machines<'a>,
     programs: &'a Programs,
     starts: u32,
 }
 
 impl<'a> Plain<'a> {
-    /// Empty machines.
+    /// Creates empty machines. Starts no process.
     pub(crate) fn new(network: &'a Network, programs: &'a Programs) -> Result<Self> {
         Ok(Self { machines: Machines::new(network)?, programs, starts: 0 })
     }
 
-    /// Starts the founders of a new cluster.
+    /// Starts the initial members of a new cluster.
     pub(crate) fn start_all(&mut self) -> Result<()> {
         MEMBERS.into_iter().try_for_each(|n| self.start(n, &format!("n{n}"), "new", &self.founders()))
     }
 
-    /// Founds a new cluster with what an archive holds. On each machine, all at once: zstd -d, etcdutl snapshot restore with
-    /// the flags that e2d gives it, and the start.
+    /// Restores a new cluster from a snapshot. All machines, in parallel, run `zstd -d` and `etcdutl snapshot restore`
+    /// with the flags that e2d uses, and then start etcd.
     pub(crate) async fn restore_all(&mut self, archive: &Utf8Path) -> Result<()> {
         let mut machines = JoinSet::new();
         for n in MEMBERS {
@@ -64,8 +63,8 @@ impl<'a> Plain<'a> {
         all.join(",")
     }
 
-    /// Replaces the member on a machine, which is dead and has an empty disk: remove, add a learner, start it,
-    /// promote it as soon as etcd lets. `seat` is a machine that serves.
+    /// Replaces the dead member on machine `victim`, whose disk must be empty: removes it, adds and starts a learner,
+    /// and promotes the learner as soon as etcd allows. The requests go to machine `survivor`.
     pub(crate) async fn replace(&mut self, victim: u8, seat: u8) -> Result<()> {
         let client = member::client(&self.machines.address(seat)).await?;
         let url = self.peer_url(victim);
@@ -89,7 +88,7 @@ impl<'a> Plain<'a> {
         Ok(())
     }
 
-    /// Waits until all members vote and serve.
+    /// Waits until every member is a voter and serves linearizable reads.
     pub(crate) async fn whole(&self) -> Result<Whole> {
         let addresses: Vec<(u8, String)> = MEMBERS.into_iter().map(|n| (n, self.machines.address(n))).collect();
         Ok(until("three voters", async || member::whole(&addresses).await).await?.0)

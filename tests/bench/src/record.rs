@@ -5,84 +5,73 @@ use anyhow::Result;
 use camino::Utf8Path;
 use serde::{Deserialize, Serialize};
 
-/// One benchmark, as it ran once.
+/// The results of one execution of a benchmark.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Record {
-    /// `T1` and so on.
+    /// The benchmark's ID, such as `T1`.
     pub(crate) name: String,
-    /// What was measured, and how, in sentences.
+    /// A description of what was measured and how.
     pub(crate) what: String,
-    /// The goal, as promised.
+    /// The performance goal.
     pub(crate) goal: String,
-    /// What was typed.
+    /// The command that reproduces the benchmark.
     pub(crate) command: String,
-    /// The data that the clusters held.
+    /// A description of the data in the clusters.
     pub(crate) data_set: String,
-    /// When it ended.
+    /// When the benchmark finished.
     pub(crate) at: jiff::Timestamp,
-    /// Where it ran, with which versions.
+    /// The hardware and software versions.
     pub(crate) host: Host,
-    /// The samples.
     pub(crate) series: Vec<Series>,
-    /// The safety checks that failed, in words. Then nothing here is a speed.
+    /// Messages of the failed safety checks. Any entry invalidates the timings.
     pub(crate) red: Vec<String>,
-    /// What was checked in each run.
+    /// A description of the safety checks made in each run.
     pub(crate) checked: String,
-    /// Whether the goal was met, part by part.
+    /// One verdict for each part of the goal.
     pub(crate) verdicts: Vec<Verdict>,
-    /// What e2d's logs say of its slowest run, with seconds since its beginning.
+    /// e2d's log lines from the slowest run, with the seconds since its start.
     pub(crate) timeline: Vec<String>,
 }
 
 /// Samples of one quantity.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Series {
-    /// What it is.
     pub(crate) name: String,
-    /// Its unit.
     pub(crate) unit: String,
-    /// In the order of the runs.
+    /// In run order.
     pub(crate) samples: Vec<Sample>,
 }
 
-/// One sample.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Sample {
-    /// The quantity.
     pub(crate) value: f64,
-    /// What was special about this run; empty if nothing.
+    /// Anything unusual about this run, or empty.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub(crate) note: String,
 }
 
-/// One part of a goal.
+/// The result for one part of a goal.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Verdict {
-    /// What was to be.
     pub(crate) goal: String,
-    /// What was.
     pub(crate) measured: String,
-    /// Whether that is as it was to be.
     pub(crate) met: bool,
 }
 
 impl Series {
-    /// No samples yet.
     pub(crate) fn new(name: &str, unit: &str) -> Self {
         Self { name: name.into(), unit: unit.into(), samples: Vec::new() }
     }
 
-    /// Adds a sample, rounded to what is meant by it.
+    /// Adds a sample, rounded to four decimal places.
     pub(crate) fn add(&mut self, value: f64, note: impl Into<String>) {
         self.samples.push(Sample { value: (value * 1e4).round() / 1e4, note: note.into() });
     }
 
-    /// Whether the newest sample is the largest.
     pub(crate) fn newest_is_largest(&self) -> bool {
         self.samples.last().is_some_and(|newest| self.samples.iter().all(|sample| sample.value <= newest.value))
     }
 
-    /// The middle sample; of an even number the mean of both.
     pub(crate) fn median(&self) -> Option<f64> {
         let sorted = self.sorted();
         let half = sorted.len() / 2;
@@ -90,12 +79,12 @@ impl Series {
         Some(if sorted.len().is_multiple_of(2) { f64::midpoint(sorted[half - 1], upper) } else { upper })
     }
 
-    /// The smallest sample that 95 of 100 do not exceed: with fewer than 20 samples, the largest.
+    /// Returns the nearest-rank 95th percentile, which is the maximum if there are fewer than 20 samples.
     pub(crate) fn p95(&self) -> Option<f64> {
         self.percentile(95)
     }
 
-    /// The smallest sample that 99 of 100 do not exceed: with fewer than 100 samples, the largest.
+    /// Returns the nearest-rank 99th percentile, which is the maximum if there are fewer than 100 samples.
     pub(crate) fn p99(&self) -> Option<f64> {
         self.percentile(99)
     }
@@ -106,7 +95,7 @@ impl Series {
         sorted.get(rank.checked_sub(1)?).copied()
     }
 
-    /// The largest sample.
+    /// Returns the largest sample.
     pub(crate) fn worst(&self) -> Option<f64> {
         self.sorted().last().copied()
     }
@@ -119,7 +108,7 @@ impl Series {
 }
 
 impl Verdict {
-    /// Holds a quantity against its bound; one that was not measured is not met.
+    /// Compares a measurement with its upper bound. A missing measurement does not meet the goal.
     pub(crate) fn at_most(goal: &str, measured: Option<f64>, bound: f64, unit: &str) -> Self {
         Self {
             goal: goal.into(),
@@ -129,7 +118,7 @@ impl Verdict {
     }
 }
 
-/// A number as people read it: three figures and no more.
+/// Formats a number with about three significant figures.
 pub(crate) fn figures(value: f64) -> String {
     match value.abs() {
         0.0..10.0 => format!("{value:.2}"),
@@ -139,17 +128,15 @@ pub(crate) fn figures(value: f64) -> String {
 }
 
 impl Record {
-    /// Whether the goal was met and every safety check was green.
+    /// Returns whether every goal was met and every safety check passed.
     pub(crate) fn is_well(&self) -> bool {
         self.red.is_empty() && self.verdicts.iter().all(|verdict| verdict.met)
     }
 
-    /// Reads one.
     pub(crate) fn read(path: &Utf8Path) -> Result<Self> {
         Ok(serde_json::from_slice(&fs_err::read(path)?)?)
     }
 
-    /// Writes it down.
     pub(crate) fn write(&self, path: &Utf8Path) -> Result<()> {
         Ok(fs_err::write(path, serde_json::to_string_pretty(self)? + "\n")?)
     }

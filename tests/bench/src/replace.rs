@@ -12,15 +12,15 @@ use anyhow::{Context, Result, ensure};
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-/// How many runs of each kind, if nobody says: with the successor on the same address, and elsewhere.
+/// Default number of runs with the replacement at the same address, and at another address.
 const RUNS: (usize, usize) = (10, 4);
-/// The data sets, in MB.
+/// Data set sizes in MB.
 const DATA_SETS: [u64; 2] = [10, 100];
-/// With proof of death, in seconds.
+/// Maximum replacement time with proof that the member is gone, in seconds.
 const GOAL: f64 = 4.0;
-/// Without proof of death, in seconds after the timeout.
+/// Maximum replacement time without such proof, in seconds beyond the health check timeout.
 const GOAL_ELSEWHERE: f64 = 5.0;
-/// The silence that counts as death where there is no proof, in seconds.
+/// How long a member must be unreachable to be replaced without such proof.
 const SILENCE: u32 = 10;
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
@@ -59,7 +59,7 @@ async fn plain(run: &Run, record: &mut Record, megabytes: u64) -> Result<()> {
         let survivor = survivor(&MEMBERS, victim)?;
         cluster.machines.power_off(victim)?;
         cluster.machines.wipe(victim)?;
-        // By hand nobody starts the successor before it is a member: the clock runs from the first command.
+        // An operator adds the member before starting it, so the baseline is timed from the first command.
         let begun = Instant::now();
         cluster.replace(victim, survivor).await?;
         let at = back(&cluster.machines.address(victim), &before.voters).await?;
@@ -140,7 +140,7 @@ async fn elsewhere(run: &Run, record: &mut Record, megabytes: u64) -> Result<()>
     Ok(())
 }
 
-/// A member's machine that lives on.
+/// Returns a member's machine other than `victim`.
 fn survivor(seats: &[u8], victim: u8) -> Result<u8> {
     seats.iter().copied().find(|seat| *seat != victim).context("nobody survives")
 }

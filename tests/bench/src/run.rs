@@ -8,17 +8,16 @@ use anyhow::Result;
 use e2d_testkit::Network;
 use std::time::{Duration, Instant};
 
-/// How a benchmark is to be run.
+/// The settings and environment of one benchmark.
 pub(crate) struct Run {
-    /// Four machines.
+    /// The network of the four machines.
     pub(crate) network: Network,
-    /// The programs on them.
     pub(crate) programs: Programs,
-    /// The same, with the e2d of the previous release.
+    /// The same binaries, but with the previous release of e2d.
     pub(crate) previous: Option<Programs>,
-    /// How often, if the user says so.
+    /// The `--runs` override of the benchmark's default repetitions.
     pub(crate) runs: Option<usize>,
-    /// The simulator, for what is simulated.
+    /// Path of the simulator binary, which T3 uses.
     pub(crate) simulator: Option<camino::Utf8PathBuf>,
     name: &'static str,
     command: String,
@@ -26,7 +25,7 @@ pub(crate) struct Run {
 }
 
 impl Run {
-    /// Makes the machines.
+    /// Creates the machines' network namespaces.
     pub(crate) fn new(
         name: &'static str,
         programs: Programs,
@@ -47,7 +46,7 @@ impl Run {
         })
     }
 
-    /// Runs a benchmark among the machines: its sockets are the hub's.
+    /// Runs a benchmark in the hub's network namespace, from which it can reach every machine.
     pub(crate) fn inside(&self, story: impl AsyncFnOnce(&mut Record) -> Result<()> + Send) -> Result<Record> {
         let mut record = Record {
             name: self.name.into(),
@@ -83,18 +82,17 @@ impl Run {
         Ok(record)
     }
 
-    /// A line of progress.
+    /// Prints a progress line to stderr.
     #[expect(clippy::print_stderr, reason = "progress is for the person who waits")]
     pub(crate) fn say(&self, what: &str) {
         eprintln!("{:>5.0} s  {}  {what}", self.begun.elapsed().as_secs_f64(), self.name);
     }
 }
 
-/// Seconds, from one moment to a later one.
 pub(crate) fn seconds(from: Instant, to: Instant) -> f64 {
     to.saturating_duration_since(from).as_secs_f64()
 }
 
-/// How long etcd's own rule wants every member to have been connected before membership may change, and a
-/// little more: by then nothing of one run is left in the next.
+/// Slightly longer than etcd requires all members to have been connected before it allows a membership change. After
+/// this wait, one run no longer affects the next.
 pub(crate) const SETTLED: Duration = Duration::from_secs(6);

@@ -8,7 +8,7 @@ use tokio::signal::unix::{SignalKind, signal};
 
 static STOPPED: AtomicBool = AtomicBool::new(false);
 
-/// Notes SIGINT and SIGTERM from now on, on a thread of its own.
+/// Spawns a thread that records SIGINT and SIGTERM.
 pub(crate) fn listen() -> Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let (mut interrupt, mut terminate) = {
@@ -29,14 +29,12 @@ pub(crate) fn listen() -> Result<()> {
     Ok(())
 }
 
-/// Whether somebody wants it to end.
+/// Returns whether SIGINT or SIGTERM was received.
 pub(crate) fn wanted() -> bool {
     STOPPED.load(Ordering::Relaxed)
 }
 
-/// # Errors
-///
-/// Somebody wants it to end.
+/// Fails if SIGINT or SIGTERM was received.
 pub(crate) fn check() -> Result<()> {
     if wanted() {
         bail!("interrupted: processes, machines and data of this run are removed");

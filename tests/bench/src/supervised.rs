@@ -12,22 +12,20 @@ use std::net::SocketAddr;
 use std::process::Command;
 use tonic::transport::Channel;
 
-/// Where lineage and backups lie.
+/// The kind of backup store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Store {
-    /// In a folder that all share.
+    /// A directory that all machines share.
     Folder,
-    /// In a bucket, on an S3 server at the hub.
+    /// A bucket on an S3 server in the hub namespace.
     Bucket,
-    /// Nowhere: births go by vows.
+    /// No store. The cluster bootstraps by vote.
     Nowhere,
 }
 
-/// The cluster.
 pub(crate) struct Supervised<'a> {
-    /// Its machines.
     pub(crate) machines: Machines<'a>,
-    /// What the machines run from their next start.
+    /// The binaries that each machine runs from its next start.
     pub(crate) programs: &'a Programs,
     store: Store,
     s3: Option<(S3Server, Scratch)>,
@@ -36,12 +34,12 @@ pub(crate) struct Supervised<'a> {
 }
 
 impl<'a> Supervised<'a> {
-    /// Three empty nodes, not started. `options` go to each `e2d run`, beyond what a cluster needs.
+    /// Creates three empty nodes without starting them. `options` are extra arguments for each `e2d run`.
     pub(crate) fn new(network: &'a Network, programs: &'a Programs, store: Store, options: &[&str]) -> Result<Self> {
         Self::of(MEMBERS.len() as u8, network, programs, store, options)
     }
 
-    /// One empty node or three.
+    /// Like `new`, for one node or three.
     pub(crate) fn of(
         size: u8,
         network: &'a Network,
@@ -55,19 +53,19 @@ impl<'a> Supervised<'a> {
         let mut cluster = Self { machines, programs, store, s3: None, size, options };
         if store == Store::Bucket {
             let scratch = Scratch::new("bench-s3")?;
-            // What is in the bucket is in the same folder as without one.
+            // The bucket's objects are in the same directory that a directory store would use.
             let server = S3Server::versitygw(&scratch, cluster.machines.folder(), Some(network.node(Network::HUB)))?;
             cluster.s3 = Some((server, scratch));
         }
         Ok(cluster)
     }
 
-    /// The machines of the members.
+    /// Returns the numbers of the members' machines.
     pub(crate) fn seats(&self) -> Vec<u8> {
         (1..=self.size).collect()
     }
 
-    /// Where the store is, be it a folder or a bucket.
+    /// Returns the directory that backs the store, for both a directory store and a bucket.
     pub(crate) fn stored(&self) -> Utf8PathBuf {
         self.machines.folder().join("store")
     }
@@ -111,12 +109,12 @@ impl<'a> Supervised<'a> {
         self.machines.run(n, &mut run)
     }
 
-    /// Starts the members' machines.
+    /// Starts e2d on every member's machine.
     pub(crate) fn start_all(&mut self) -> Result<()> {
         self.seats().into_iter().try_for_each(|n| self.start(n))
     }
 
-    /// What an operator types on a machine.
+    /// Runs an e2d command against the node on machine `n`.
     pub(crate) async fn verb(&self, n: u8, verb: &[&str]) -> Result<()> {
         let mut command = Command::new(self.programs.e2d.as_str());
         command.args(verb).args(["--data-dir", self.machines.data_dir(n).as_str()]);
@@ -128,19 +126,19 @@ impl<'a> Supervised<'a> {
         self.machines.data_dir(n).join("e2d/e2d.sock")
     }
 
-    /// What the e2d on a machine says of itself.
+    /// Queries the status of the node on machine `n`.
     pub(crate) async fn status(&self, n: u8) -> Result<StatusReply> {
         status(&mut e2d::admin::connect(&self.socket(n)).await?).await
     }
 
-    /// Waits until all members vote and serve.
+    /// Waits until every member is a voter and serves linearizable reads.
     pub(crate) async fn whole(&self, seats: &[u8]) -> Result<Whole> {
         let addresses: Vec<(u8, String)> = seats.iter().map(|n| (*n, self.machines.address(*n))).collect();
         Ok(until("all voters", async || member::whole(&addresses).await).await?.0)
     }
 
-    /// Waits until all that was written up to a revision can be had from the store: by an archive of this epoch, and what was
-    /// recorded since. The leader's node says so first.
+    /// Waits until a snapshot of the current epoch and its deltas cover `revision`. It is enough that one node reports
+    /// this; the leader's node does so first.
     pub(crate) async fn recorded(&self, revision: i64) -> Result<()> {
         let recorded = async || {
             let mut reaches = Vec::new();
@@ -155,7 +153,8 @@ impl<'a> Supervised<'a> {
         until("changes to be recorded", recorded).await.map(drop)
     }
 
-    /// Waits until the e2d on each of `seats` sees the one on `other` in gossip, and has heard its word.
+    /// Waits until the node on each of `observers` sees the node on `other` alive in gossip, and has received its node
+    /// state.
     pub(crate) async fn see(&self, seats: &[u8], other: u8) -> Result<()> {
         for n in seats.iter().copied().filter(|n| *n != other) {
             until(&format!("n{n} to see n{other}"), async || {
@@ -169,21 +168,20 @@ impl<'a> Supervised<'a> {
         Ok(())
     }
 
-    /// What a node says of the living node on a machine, or else of a dead one.
+    /// Returns the peer in `reply` that has the address of machine `n`, preferring a live one to a dead one.
     pub(crate) fn peer<'r>(&self, reply: &'r StatusReply, n: u8) -> Option<&'r Peer> {
         let ip = self.machines.address(n);
         let there = |peer: &&Peer| peer.address.parse().is_ok_and(|at: SocketAddr| at.ip().to_string() == ip);
         reply.peers.iter().filter(there).max_by_key(|peer| peer.alive)
     }
 
-    /// Nothing here needs to be kept.
+    /// Marks the run as passed, so that its logs and data are deleted.
     pub(crate) fn well(&mut self) -> Result<()> {
         self.machines.well();
         self.s3.take().map_or(Ok(()), |(_, scratch)| scratch.passed(&LogGate::new()))
     }
 }
 
-/// Asks a node about itself.
 pub(crate) async fn status(client: &mut AdminClient<Channel>) -> Result<StatusReply> {
     Ok(client.status(StatusRequest {}).await?.into_inner())
 }

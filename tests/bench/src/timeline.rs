@@ -5,7 +5,6 @@ use jiff::Timestamp;
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
-/// The most lines that are kept.
 const MOST: usize = 80;
 
 #[derive(Deserialize)]
@@ -16,7 +15,8 @@ struct Line {
     fields: Map<String, Value>,
 }
 
-/// The lines of all nodes since `from`, in order, with seconds since then: acts, states and troubles.
+/// Returns the actions, state changes and errors that all nodes logged since `from`, in order, with the seconds since
+/// then.
 pub(crate) fn since(machines: &Machines<'_>, from: Timestamp) -> Vec<String> {
     let lines = all(machines, from).into_iter().map(|(_, line)| line);
     lines.filter(|line| !line.contains("  waiting;") && !line.contains("  peer ")).take(MOST).collect()

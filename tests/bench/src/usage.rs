@@ -3,34 +3,34 @@
 use crate::host::memory_kb;
 use anyhow::{Context, Result};
 
-/// Ticks of processor time in a second: what `/proc` counts in, on every Linux that e2d runs on.
+/// The unit of CPU time in `/proc` (`USER_HZ`), which is the same on every Linux that e2d runs on.
 const TICKS_PER_SECOND: f64 = 100.0;
-/// Where the fields stand in `/proc/PID/stat`, behind the name: user and system time, of a process and of its children
-/// that have ended.
+/// Field offsets in `/proc/PID/stat`, counted from the end of the process name: the user and system time of the
+/// process, and those of its exited children.
 const OWN: usize = 11;
 const CHILDREN: usize = 13;
 
-/// The processor time that a process has taken, in seconds.
+/// Returns the CPU time that a process has used, in seconds.
 pub(crate) fn processor(pid: u32) -> Result<f64> {
     read(&format!("/proc/{pid}/stat"), OWN)
 }
 
-/// The processor time of the programs that this process has started and that have ended, in seconds.
+/// Returns the CPU time of this process's exited children, in seconds.
 pub(crate) fn ended_children() -> Result<f64> {
     read("/proc/self/stat", CHILDREN)
 }
 
-/// Resident memory, in MB of a million bytes.
+/// Returns the resident memory in MB (10^6 bytes).
 pub(crate) fn resident_mb(pid: u32) -> Result<f64> {
     memory_mb(pid, "VmRSS")
 }
 
-/// The most resident memory since [`forget_peak`], in MB of a million bytes.
+/// Returns the peak resident memory since [`forget_peak`], in MB (10^6 bytes).
 pub(crate) fn peak_mb(pid: u32) -> Result<f64> {
     memory_mb(pid, "VmHWM")
 }
 
-/// Begins the peak of a process anew.
+/// Resets the peak resident memory (`VmHWM`) of a process.
 pub(crate) fn forget_peak(pid: u32) -> Result<()> {
     Ok(fs_err::write(format!("/proc/{pid}/clear_refs"), "5")?)
 }
@@ -45,7 +45,8 @@ fn read(path: &str, field: usize) -> Result<f64> {
     Ok(ticks as f64 / TICKS_PER_SECOND)
 }
 
-/// User and system time of a line of `/proc/PID/stat`. The program's name may hold anything.
+/// Returns the sum of user and system time in a `/proc/PID/stat` line. The process name may contain spaces and
+/// parentheses.
 fn ticks(stat: &str, field: usize) -> Option<u64> {
     let mut fields = stat.rsplit_once(')')?.1.split_whitespace().skip(field);
     let user: u64 = fields.next()?.parse().ok()?;

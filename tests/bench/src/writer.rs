@@ -10,39 +10,36 @@ use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
 
-/// A write that was acknowledged.
+/// An acknowledged write.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Ack {
-    /// Which: they are counted from 0.
+    /// Sequence number, from 0.
     pub(crate) number: u64,
-    /// Its revision.
     pub(crate) revision: i64,
-    /// When it was begun.
     pub(crate) begun: Instant,
-    /// When the acknowledgement came.
+    /// When the acknowledgement arrived.
     pub(crate) at: Instant,
 }
 
 impl Ack {
-    /// How long it took, in milliseconds.
     pub(crate) fn took_ms(&self) -> f64 {
         (self.at - self.begun).as_secs_f64() * 1000.0
     }
 }
 
-/// Small writes whose keys are their numbers behind a prefix.
+/// Returns a generator of small key-value pairs, whose keys are `prefix` followed by the sequence number.
 pub(crate) fn numbered(prefix: String) -> impl Fn(u64) -> (String, String) {
     move |number| (format!("{prefix}{number:06}"), "0123456789abcdef".to_owned())
 }
 
-/// The client.
 pub(crate) struct Writer {
     thread: JoinHandle<Result<Vec<Ack>>>,
     stop: watch::Sender<()>,
 }
 
 impl Writer {
-    /// Begins to write through a member, once it has taken a first write. `what` says which key and value each number has.
+    /// Waits until the member accepts a write, and then starts writing to it. `generate` maps a sequence number to a
+    /// key and value.
     pub(crate) async fn start(
         address: &str,
         every: Duration,
@@ -59,10 +56,10 @@ impl Writer {
         Ok(Self { thread, stop })
     }
 
-    /// Ends, and tells what was acknowledged, in the order of revisions.
+    /// Stops writing and returns the acknowledgements, sorted by revision.
     pub(crate) async fn finish(self) -> Result<Vec<Ack>> {
         if self.stop.send(()).is_err() {
-            // Then it has ended by itself, and says why.
+            // The thread has already exited, so propagate its error.
             self.thread.await??;
             bail!("the writing ended by itself");
         }
@@ -72,7 +69,7 @@ impl Writer {
     }
 }
 
-/// Begins writes until told to stop, or until nobody is there to tell; returns those that were acknowledged.
+/// Issues writes until `stopped` is signalled or its sender is dropped. Returns the acknowledged writes.
 async fn write(
     client: Client,
     every: Duration,
@@ -93,7 +90,7 @@ async fn write(
         let (client, (key, value)) = (client.clone(), what(number));
         writes.spawn(async move {
             let begun = Instant::now();
-            // One that was not acknowledged is none, for whatever reason.
+            // Unacknowledged writes are ignored, whatever the cause.
             let revision = member::put(&client, key, value.into()).await.ok()?;
             Some(Ack { number, revision, begun, at: Instant::now() })
         });

@@ -8,14 +8,12 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
-/// How one run ended.
+/// The exit code and output of one run.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Ended {
-    /// The exit code; -1 for a signal.
+    /// The exit code, or -1 if a signal killed the process.
     pub code: i32,
-    /// Standard output.
     pub stdout: String,
-    /// Standard error.
     pub stderr: String,
 }
 
@@ -32,7 +30,7 @@ impl Ended {
         self.stdout.replace("\n    ", " ")
     }
 
-    /// All three, for a snapshot. The folder `scratch` is written as `[FOLDER]`.
+    /// Renders the exit code, stdout and stderr for an insta snapshot, with the path `scratch` replaced by `[FOLDER]`.
     #[must_use]
     pub fn shown(&self, scratch: &Path) -> String {
         let text = format!("exit code: {}\n--- stdout\n{}--- stderr\n{}", self.code, self.stdout, self.stderr);
@@ -40,7 +38,7 @@ impl Ended {
     }
 }
 
-/// One run of the program, in a folder, with nothing but the given variables.
+/// One invocation of `e2d`, with a working directory and only the given environment variables.
 #[derive(Debug, Clone)]
 pub struct Run<'a> {
     folder: &'a Path,
@@ -49,24 +47,23 @@ pub struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    /// With these arguments.
     pub fn new<T: AsRef<OsStr>>(folder: &'a Path, arguments: impl IntoIterator<Item = T>) -> Self {
         let arguments = arguments.into_iter().map(|argument| argument.as_ref().to_owned()).collect();
         Self { folder, arguments, variables: Vec::new() }
     }
 
-    /// And with this variable.
+    /// Sets an environment variable.
     #[must_use]
     pub fn variable(mut self, name: &str, value: impl AsRef<OsStr>) -> Self {
         self.variables.push((name.to_owned(), value.as_ref().to_owned()));
         self
     }
 
-    /// Waits for the end, at most half a minute.
+    /// Runs the command to completion, with a timeout of 30 s.
     ///
     /// # Panics
     ///
-    /// If the program cannot be built or run.
+    /// If the binary cannot be built or run.
     #[expect(clippy::expect_used, reason = "a test that cannot run its program has failed")]
     #[must_use]
     pub fn end(&self) -> Ended {
@@ -83,7 +80,7 @@ impl<'a> Run<'a> {
     }
 }
 
-/// The program under test.
+/// Returns the path of the `e2d` binary under test.
 ///
 /// # Panics
 ///

@@ -33,7 +33,6 @@ fn names(folder: &Path) -> Vec<String> {
     names
 }
 
-/// Whatever lies in a store is listed, and as what it is.
 #[test]
 fn a_list_leaves_nothing_out() {
     let folder = scratch();
@@ -50,7 +49,7 @@ fn a_list_leaves_nothing_out() {
     fs::write(shelf.file(newer.name(), Part::Manifest), "{\"format\": 9}").unwrap();
     let garbled = shelf.write(LINEAGE, 1, 6);
     fs::write(shelf.file(garbled.name(), Part::Manifest), "{").unwrap();
-    // Whatever keeps one object from being read.
+    // Symlinks stand in for any error that makes a single object unreadable.
     let (closed, hidden) = (shelf.verified(1, 7), shelf.verified(1, 8));
     for file in [shelf.file(closed.name(), Part::Manifest), shelf.file(hidden.name(), Part::Check)] {
         fs::remove_file(&file).unwrap();
@@ -97,7 +96,6 @@ fn an_archive_is_shown() {
     assert_eq!((&json["state"], &json["id"]), (&"verified".into(), &archive.id.to_string().into()));
 }
 
-/// Who names an archive that is not there, or two, is told which there are.
 #[test]
 fn a_name_fits_one_archive_or_the_candidates_are_said() {
     let folder = scratch();
@@ -121,7 +119,8 @@ fn a_name_fits_one_archive_or_the_candidates_are_said() {
     assert_eq!(names(folder.path()), ["store"]);
 }
 
-/// S15: a read-back finds what was spoilt, and on a node it is recorded, so that no restore takes it.
+/// S15: verification detects corruption. When it runs on a node, it records the result, so that no restore uses the
+/// snapshot.
 #[test]
 fn a_spoilt_archive_is_found_and_recorded_on_a_node() {
     let folder = scratch();
@@ -151,7 +150,8 @@ fn a_spoilt_archive_is_found_and_recorded_on_a_node() {
     assert_eq!(names(&folder.path().join("data/e2d")), ["identity"], "the scratch file is gone");
 }
 
-/// Where there is no cluster, a backup is restored for practice all the same, and it is said that nothing was compared; nothing is left of it.
+/// Without a cluster, the drill still restores the backup, reports that it compared nothing, and leaves no temporary
+/// files.
 #[test]
 fn a_backup_is_restored_for_practice_without_a_cluster() {
     let folder = scratch();
@@ -174,7 +174,7 @@ fn a_backup_is_restored_for_practice_without_a_cluster() {
     assert_eq!(names(&temporary), Vec::<String>::new(), "a copy of the database is left");
 }
 
-/// S19 S22: whole and private, or not at all; what is there stays.
+/// S19 S22: an export is either complete and mode 0600, or absent. Existing files are kept.
 #[test]
 fn an_export_is_whole_or_absent_and_overwrites_nothing() {
     let folder = scratch();
@@ -194,7 +194,7 @@ fn an_export_is_whole_or_absent_and_overwrites_nothing() {
     assert_eq!(e2d(folder.path(), &shelf, &["export", "newest", "--to", "link.db"]).code, 1);
     fs::remove_file(folder.path().join("link.db")).unwrap();
 
-    // Spoilt since it was read back.
+    // The snapshot is corrupted after its verification.
     shelf.spoil(&archive);
     for target in ["new.db", "no/such/folder/new.db"] {
         let ended = e2d(folder.path(), &shelf, &["export", "newest", "--to", target]);
@@ -204,7 +204,7 @@ fn an_export_is_whole_or_absent_and_overwrites_nothing() {
     assert_eq!(names(folder.path()), ["out.db", "store"]);
 }
 
-/// The tools of every version take what was exported for a snapshot of theirs.
+/// The tools of every covered etcd version accept the exported file as a snapshot.
 #[test]
 fn etcd_s_own_tools_accept_an_export() -> anyhow::Result<()> {
     let folder = scratch();
@@ -227,7 +227,7 @@ fn etcd_s_own_tools_accept_an_export() -> anyhow::Result<()> {
     Ok(())
 }
 
-/// S2: a store that cannot be read is not an empty one.
+/// S2: an unreadable store is not treated as empty.
 #[test]
 fn a_store_that_is_not_there_is_not_empty() {
     let folder = scratch();
@@ -243,7 +243,8 @@ fn a_store_that_is_not_there_is_not_empty() {
     assert!(wrong.failed(78, "ConfigInvalid") && wrong.stderr.contains("snapshot-url = \"s3://b/p/\""), "{wrong:#?}");
 }
 
-/// S15 S22: the keys of all archives get another master key; which one lacks its former key is said, and that it is needed still.
+/// S15 S22: `rewrap` moves every snapshot's data key to a new master key, and reports those whose old master key is
+/// still needed but is not configured.
 #[test]
 fn a_master_key_is_replaced() {
     let folder = scratch();
@@ -291,7 +292,8 @@ fn a_master_key_is_replaced() {
     assert!(none.failed(78, "MasterKeyRequired") && none.stderr.contains("new.key,old.key"), "{none:#?}");
 }
 
-/// S14: what may go is shown, and goes when that is said; without a lineage nobody can tell.
+/// S14: `prune` lists what it would delete, and deletes it only with `--yes`. It refuses to run without the lineage
+/// object.
 #[test]
 fn backups_are_pruned_when_that_is_said() {
     let folder = scratch();

@@ -36,7 +36,7 @@ fn from_an_authority_to_certificates() {
             |kind: &str| fs::metadata(path.join(format!("out/{stem}.{kind}"))).unwrap().permissions().mode() & 0o777;
         assert_eq!((rights("key"), rights("crt")), (0o600, 0o644), "{stem}");
     }
-    // Twice is as good as once.
+    // `gencerts` is idempotent.
     let again = pki(path, &gencerts);
     assert_eq!((again.code, again.stdout.matches(" kept ").count()), (0, 3), "{again:#?}");
 
@@ -55,7 +55,7 @@ fn from_an_authority_to_certificates() {
     );
 }
 
-/// Nothing is due; and without the authority's key nothing could be issued.
+/// Without the CA key, `renew` skips the certificates instead, because it could not issue any.
 #[test]
 fn what_is_not_due_is_kept() {
     let folder = scratch();
@@ -90,7 +90,8 @@ fn without_an_authority_there_are_no_certificates() {
     assert_eq!((ended.code, ended.stdout.as_str()), (2, ""));
 }
 
-/// Certificates of one's own, for a client and for a server, and a tree that is in order but for what is not.
+/// Issues custom client and server certificates. `verify` accepts the directory for the right host and rejects it for
+/// another.
 #[test]
 fn a_certificate_of_ones_own() {
     let folder = scratch();
@@ -115,7 +116,7 @@ fn a_certificate_of_ones_own() {
     insta::assert_snapshot!("pki_verify_another_host", pki(path, &["verify", "--hosts", "10.0.0.2"]).shown(path));
 }
 
-/// S22: nothing that nobody can make again is written over, whatever a certificate is called.
+/// S22: no certificate name makes `issue` overwrite an irreplaceable key.
 #[test]
 fn a_secret_is_no_place_for_a_certificate() {
     let folder = scratch();
@@ -123,7 +124,7 @@ fn a_secret_is_no_place_for_a_certificate() {
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
     fs::write(path.join("backup.key"), "ABEiM0RVZneImaq7zN3u/wARIjNEVWZ3iJmqu8zd7v8=\n").unwrap();
     fs::create_dir(path.join("out")).unwrap();
-    // A key of another kind, and one that signs tokens and lies open.
+    // A key of another algorithm, and a world-readable token signing key with no certificate.
     fs::write(path.join("other.key"), ED25519).unwrap();
     assert_eq!(pki(path, &["issue", "signer", "--common-name", "x", "--key-type", "ecdsa"]).code, 0);
     fs::remove_file(path.join("signer.crt")).unwrap();
@@ -148,7 +149,7 @@ fn a_secret_is_no_place_for_a_certificate() {
 /// The first test vector of RFC 8410, section 10.3.
 const ED25519: &str = "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEINTuctv5E1hK1bbY8fdp+K06/nwoy/HU++CXqI9EdVhC\n-----END PRIVATE KEY-----\n";
 
-/// What is not said again stays, and what changes is named.
+/// An omitted `--client-role` keeps its earlier value, and a reissue reports what changed.
 #[test]
 fn certificates_of_a_node_stay_what_they_are() {
     let folder = scratch();
@@ -161,7 +162,7 @@ fn certificates_of_a_node_stay_what_they_are() {
     assert_eq!((moved.code, moved.rows().matches("previous certificate: SANs changed").count()), (0, 2), "{moved:#?}");
 }
 
-/// Nothing is said of a folder only if there was something in it that is well.
+/// `verify` succeeds only if it found something to check, and it follows symlinks.
 #[test]
 fn what_was_not_seen_is_not_called_good() {
     let folder = scratch();
@@ -191,7 +192,8 @@ fn what_was_not_seen_is_not_called_good() {
     }
 }
 
-/// S19: a cluster's secrets come back from its store under the master key, and lie nowhere in clear.
+/// S19: a cluster's secrets can be restored from its backup store with the master key, and are never stored in
+/// plaintext.
 #[test]
 fn secrets_are_kept_beside_the_backups() {
     let folder = scratch();
@@ -255,7 +257,7 @@ fn secrets_are_kept_beside_the_backups() {
         secrets("restore", "there", &["--snapshot-key-file", "other.key"]).stdout.matches("  kept").count(),
         names.len()
     );
-    // What has changed since must not get the key of before.
+    // A certificate that differs from the backed-up one must not be paired with the backed-up key.
     let made = |name: &str| {
         let files = ["crt", "key"].map(|ending| format!("{name}.{ending}"));
         assert_eq!(pki(path, &["init", "--key-type", "ecdsa", "--ca-cert", &files[0], "--ca-key", &files[1]]).code, 0);

@@ -17,7 +17,7 @@ fn with_nothing_said_it_is_the_node_on_this_machine() {
     assert_eq!(json, serde_json::json!({ "ETCDCTL_API": "3", "ETCDCTL_ENDPOINTS": "http://127.0.0.1:2379" }));
 }
 
-/// The configuration names the certificates, the client's own if there are some, by their full paths.
+/// `env` prints absolute paths, and prefers the client certificate to the server's if there is one.
 #[test]
 fn certificates_come_from_the_configuration() {
     let folder = scratch();
@@ -44,7 +44,7 @@ fn certificates_come_from_the_configuration() {
     assert_eq!(variable("ETCDCTL_KEY"), "[FOLDER]/client.key");
 }
 
-/// Half an answer would be taken for a whole one by the shell that evaluates it.
+/// A shell that evaluates the output would treat a partial one as complete.
 #[test]
 fn what_is_missing_for_certificates_is_said_and_nothing_is_printed() {
     let folder = scratch();

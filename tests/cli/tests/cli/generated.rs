@@ -40,7 +40,7 @@ fn the_command_reference_covers_every_command_and_links_to_the_flags_of_run() {
     assert!(page.contains("(configuration.md)") && !page.contains("--etcd-quota-bytes"));
 }
 
-/// The generated file is a good one: the only complaint is about the flag that keeps it from running.
+/// The only error is the invalid flag that the test adds to keep the daemon from starting.
 #[test]
 fn the_generated_file_can_be_used() {
     let folder = scratch();

@@ -4,7 +4,7 @@ use crate::{e2d, scratch, verbs};
 use e2d_tests_cli::Run;
 use std::fmt::Write as _;
 
-/// Help is data: it goes to standard output, and is the same wherever it is asked for.
+/// Help goes to stdout and does not depend on the machine or directory.
 #[test]
 fn every_verb_has_help() {
     let folder = scratch();
@@ -57,7 +57,7 @@ fn completions_for_every_shell_under_both_names() {
     }
 }
 
-/// Exit code 2, clap's suggestion, nothing on standard output.
+/// Each case exits with code 2, prints clap's suggestion to stderr, and prints nothing to stdout.
 #[test]
 fn what_does_not_exist_is_a_usage_error() {
     let folder = scratch();

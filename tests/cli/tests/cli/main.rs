@@ -18,7 +18,7 @@ mod values;
 use e2d_tests_cli::{Ended, Run};
 use std::path::Path;
 
-/// Runs in a folder of its own, with nothing but these arguments.
+/// Runs e2d in a new temporary directory with an empty environment.
 fn e2d(arguments: &[&str]) -> Ended {
     Run::new(scratch().path(), arguments).end()
 }
@@ -27,7 +27,7 @@ fn scratch() -> tempfile::TempDir {
     tempfile::tempdir().unwrap()
 }
 
-/// Every key, as the program itself declares it.
+/// Returns every configuration key, as listed by `e2d generate keys`.
 fn keys() -> Vec<serde_json::Value> {
     let ended = e2d(&["generate", "keys"]);
     assert_eq!((ended.code, ended.stderr.as_str()), (0, ""));
@@ -38,11 +38,11 @@ fn strings(value: &serde_json::Value) -> Vec<&str> {
     value.as_array().unwrap().iter().map(|text| text.as_str().unwrap()).collect()
 }
 
-/// Every verb with its inner verbs, as the manual has them: `["snapshot", "list"]`.
+/// Returns every command and subcommand that has a man page, such as `["snapshot", "list"]`.
 fn verbs(folder: &Path) -> Vec<Vec<String>> {
     let ended = Run::new(folder, ["generate", "man", "--dir", "man"]).end();
     assert_eq!((ended.code, ended.stdout.as_str(), ended.stderr.as_str()), (0, "", ""));
-    // A page is called e2d-snapshot-list.1, and two commands have a dash in their name.
+    // Pages are named like `e2d-snapshot-list.1`, but three commands have a dash in their own name.
     let page = |entry: std::io::Result<std::fs::DirEntry>| entry.unwrap().file_name().into_string().unwrap();
     let pages = std::fs::read_dir(folder.join("man")).unwrap().map(page);
     let names = pages.filter_map(|page| {

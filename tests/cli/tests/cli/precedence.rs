@@ -49,7 +49,6 @@ fn the_first_place_that_says_anything_counts() {
     }
 }
 
-/// What does not count is not even looked at.
 #[test]
 fn a_good_value_hides_a_wrong_one_behind_it() {
     let folder = scratch();
@@ -70,7 +69,7 @@ fn an_empty_variable_says_nothing() {
     assert_eq!(blamed(&ended), Some("file e2d.toml:1"));
     let ended = run(folder.path(), None, Some(""), None);
     assert_eq!(blamed(&ended), None);
-    // The old program read no variable after the first empty one.
+    // Go e2d ignored every variable after the first empty one.
     let ended = Run::new(folder.path(), ["run"])
         .variable("E2D_HEALTH_CHECK_INTERVAL", "")
         .variable("E2D_REQUIRED_CLUSTER_SIZE", "")
@@ -99,11 +98,11 @@ fn a_list_is_taken_from_one_place_only() {
     assert!(!ended.stderr.contains("bootstrap-addrs"), "{ended:#?}");
 }
 
-/// A variable that no key has is warned about, in the log, and does not stop anything by itself.
+/// An unknown `E2D_` variable logs a warning but does not stop the daemon.
 #[test]
 fn an_unknown_variable_is_warned_about() {
     let folder = scratch();
-    // A problem that is found only after the log has begun.
+    // This error is detected only after logging has started.
     let arguments = ["run", "--host", "10.0.0.1"];
     let ended = Run::new(folder.path(), arguments).variable("E2D_SNAPSHOT_URLL", "none").variable("PATH", "/x").end();
     assert_eq!((ended.code, ended.stdout.as_str()), (78, ""));

@@ -26,7 +26,7 @@ fn json(ended: &Ended) -> Value {
     serde_json::from_str(&ended.stdout).unwrap_or_else(|error| panic!("{error}: {ended:#?}"))
 }
 
-/// Nothing happens without `--yes`, and what would is shown either way.
+/// The plan is printed with or without `--dry-run`.
 #[test]
 fn nothing_is_restored_without_yes() {
     let folder = scratch();
@@ -42,7 +42,7 @@ fn nothing_is_restored_without_yes() {
     assert!(!into.exists());
 }
 
-/// S6: a folder that holds anything is somebody's, and is not even looked at twice.
+/// S6: a non-empty destination keeps its contents and its mode.
 #[test]
 fn a_folder_that_is_not_empty_is_left_alone() {
     let folder = scratch();
@@ -60,7 +60,7 @@ fn a_folder_that_is_not_empty_is_left_alone() {
     assert!(ended.failed(1, "RestoreFailed") && ended.stderr.contains("cannot read directory"), "{ended:#?}");
 }
 
-/// S9: a restore is of the archive that was asked for, above its revision, and its folder is private.
+/// S9: a restore uses the requested snapshot, bumps its revision, and creates the directory with mode 0700.
 #[test]
 fn a_folder_is_restored_from_what_was_asked_for() {
     let folder = scratch();
@@ -88,7 +88,7 @@ fn a_folder_is_restored_from_what_was_asked_for() {
     assert_eq!(names, ["member"], "a copy of the database, or a scratch folder, was left");
 }
 
-/// What does not lead to an archive says so, before anything is made.
+/// Each failure is reported with its reason, and leaves no destination directory.
 #[test]
 fn without_an_archive_there_is_no_restore() {
     let folder = scratch();
@@ -104,7 +104,7 @@ fn without_an_archive_there_is_no_restore() {
         assert!(ended.failed(1, reason) && ended.stdout.is_empty(), "{ended:#?}");
         assert!(ended.stderr.contains(said) && ended.stderr.contains("hint: "), "{ended:#?}");
     }
-    // Spoilt since it was read back: found before a server could start on it.
+    // Corruption after the verification is detected before etcd could start on the data.
     shelf.spoil(&archive);
     let ended = restore(folder.path(), &shelf, &["--into", "a", "--yes"]);
     assert!(ended.failed(1, "RestoreFailed") && ended.stderr.contains("failed to download"), "{ended:#?}");
@@ -153,7 +153,7 @@ pub(crate) fn lineage(state: LineageState) -> Lineage {
     }
 }
 
-/// S3: what the cluster held at an instant is found also where it has gone back behind that since.
+/// S3: a point-in-time restore finds data that the cluster has since discarded by restoring to an earlier revision.
 #[test]
 fn an_instant_that_was_given_up_is_found() {
     let folder = scratch();
@@ -173,7 +173,7 @@ fn an_instant_that_was_given_up_is_found() {
     }
 }
 
-/// A cluster goes back by the hands of its nodes alone: without them nothing is written.
+/// Only the nodes restore a cluster. Without a daemon, the command does not write the lineage object.
 #[test]
 fn a_cluster_is_restored_by_its_nodes() {
     let folder = scratch();

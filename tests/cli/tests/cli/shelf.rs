@@ -6,7 +6,7 @@ use e2d_backup::keys::Keys;
 use e2d_backup::store::{Base, FolderStore};
 use e2d_core::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
 
-/// The lineage of all archives that are not said to be of another.
+/// The default lineage of the test snapshots.
 pub(crate) const LINEAGE: LineageId = LineageId(0xabc);
 
 /// A real snapshot of etcd 3.6, at revision 14.
@@ -15,7 +15,7 @@ pub(crate) fn snapshot() -> Vec<u8> {
     std::fs::read(path).unwrap()
 }
 
-/// A store in the folder `store` of a test's folder.
+/// A backup store in the `store` subdirectory of a test's directory.
 pub(crate) struct Shelf {
     pub(crate) folder: Utf8PathBuf,
     store: FolderStore,
@@ -31,7 +31,7 @@ impl Shelf {
         Self { store: FolderStore::new(folder.clone(), Base::MustExist), keys: Keys::default(), folder, runtime }
     }
 
-    /// The same, with archives that are encrypted.
+    /// Encrypts the snapshots written from now on with these keys.
     pub(crate) fn with_keys(self, keys: Keys) -> Self {
         Self { keys, ..self }
     }
@@ -40,7 +40,7 @@ impl Shelf {
         format!("file://{}/", self.folder)
     }
 
-    /// Writes an archive that nobody has read back; the nonce makes its id.
+    /// Writes an unverified snapshot. Different nonces give different snapshot IDs.
     pub(crate) fn write(&self, lineage: LineageId, epoch: u64, nonce: u128) -> Archive {
         let statement = Statement {
             lineage,
@@ -69,7 +69,7 @@ impl Shelf {
         self.runtime.block_on(written).unwrap()
     }
 
-    /// Reads an archive back as a node does, and records what was found.
+    /// Verifies a snapshot as a node does, and records the result in the store.
     pub(crate) fn verify(&self, archive: &Archive) -> Outcome {
         let scratch = self.folder.parent().unwrap();
         let now = "2026-11-22T09:30:00Z".parse().unwrap();
@@ -77,19 +77,19 @@ impl Shelf {
         self.runtime.block_on(check).unwrap().outcome
     }
 
-    /// An archive that was read back and found sound.
+    /// Writes a snapshot and verifies it.
     pub(crate) fn verified(&self, epoch: u64, nonce: u128) -> Archive {
         let archive = self.write(LINEAGE, epoch, nonce);
         assert!(matches!(self.verify(&archive), Outcome::Sound(_)));
         archive
     }
 
-    /// The file of one part of an archive.
+    /// Returns the path of one part of a snapshot.
     pub(crate) fn file(&self, name: ArchiveName, part: Part) -> Utf8PathBuf {
         self.folder.join(name.key(part).as_str())
     }
 
-    /// Flips a bit in the middle of an archive's data.
+    /// Flips a bit in the middle of a snapshot's data.
     pub(crate) fn spoil(&self, archive: &Archive) {
         let file = self.file(archive.name(), Part::Data);
         let mut bytes = std::fs::read(&file).unwrap();
@@ -99,7 +99,7 @@ impl Shelf {
     }
 }
 
-/// The first digits of an archive's id.
+/// Returns the first 12 digits of a snapshot's ID.
 pub(crate) fn short(archive: &Archive) -> String {
     archive.id.to_string()[..12].to_owned()
 }

@@ -11,8 +11,8 @@ use std::sync::Arc;
 
 const REFERENCE: &str = include_str!("../../../../docs/reference/backup-format.md");
 
-/// S15: the reader in the reference of the format, which shares nothing with e2d, reads an encrypted archive. It runs in the
-/// Python of moto, which has what it takes.
+/// S15: the Python reader in the format reference, which shares no code with e2d, reads an encrypted snapshot. It runs
+/// in moto's Python environment, which has the libraries that it needs.
 #[test]
 fn the_documented_reader_reads_an_archive_moto() {
     let folder = crate::scratch();
@@ -30,7 +30,7 @@ fn the_documented_reader_reads_an_archive_moto() {
     let name = shelf.file(archive.name(), Part::Manifest).with_extension("");
     let ended = Command::new(python).arg(reader).args([name.as_std_path(), &key, &out]).output().unwrap();
     assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
-    // etcd's digest of 32 bytes at the end is no part of the database.
+    // etcd's trailing 32-byte digest is not part of the database.
     let whole = snapshot();
     assert!(fs::read(out).unwrap() == whole[..whole.len() - 32], "another database");
 }

@@ -5,7 +5,7 @@ use e2d_tests_cli::{Run, program};
 use std::fs::File;
 use std::process::{Command, Stdio};
 
-/// `CLICOLOR_FORCE` makes colour where there is no terminal; `NO_COLOR` beats it.
+/// `CLICOLOR_FORCE` enables colour without a terminal, and `NO_COLOR` overrides it.
 #[test]
 fn no_color_means_none() {
     let folder = scratch();
@@ -22,7 +22,7 @@ fn no_color_means_none() {
     assert!(!ended.stderr.contains('\u{1b}'));
 }
 
-/// Who reads only the first lines has not made the program fail.
+/// Piping the output into a command like `head` is not an error.
 #[test]
 fn a_reader_that_goes_away_is_no_failure() {
     let (reader, writer) = std::io::pipe().unwrap();
@@ -32,7 +32,6 @@ fn a_reader_that_goes_away_is_no_failure() {
     assert_eq!((output.status.code(), output.stderr.as_slice()), (Some(0), &b""[..]));
 }
 
-/// Data that is lost is a failure, with exit code 1.
 #[test]
 fn a_full_disk_is_a_failure() {
     let full = File::options().write(true).open("/dev/full").unwrap();

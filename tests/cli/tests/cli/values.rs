@@ -7,8 +7,8 @@ use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-/// For each key, texts that it does not take. A key that is not here fails the test below: whoever adds
-/// a key says here what is wrong for it. Nothing, as a flag or a line of the file, is tried for all.
+/// Invalid values for each key. Every key must be listed, or the test below fails. The empty string is also tried for
+/// every key, as a flag and in the file.
 const WRONG: &[(&str, &[&str])] = &[
     ("data-dir", &[]),
     ("name", &["a b", "a,b", "a=b", "a/b"]),
@@ -113,8 +113,8 @@ fn every_key_has_wrong_values() {
     }
 }
 
-/// S22, and S19 for secrets: exit code 78; the key, its place, its value, what is allowed and a hint on
-/// standard error; nothing on standard output.
+/// S22, and S19 for secrets. e2d exits with code 78 and an empty stdout. Its stderr names the key, the source, the
+/// value and the allowed values, and gives a hint.
 #[test]
 fn a_wrong_value_is_named_wherever_it_is_said() {
     let folder = scratch();
@@ -157,13 +157,13 @@ fn judge(key: &Value, text: &str, place: &str, ended: &Ended) {
     if key["secret"].as_bool().unwrap() {
         assert!(line.contains("<hidden>") && !ended.stderr.contains("hunter2"), "{context}");
     } else {
-        // Of a list, the item that is wrong is shown.
+        // For a list, only the invalid item is shown.
         let shown = key["shape"] == "list" || line.contains(&format!("{text:?}"));
         assert!(shown, "{context}");
     }
 }
 
-/// A value of another kind than text, a number or a truth, in the file.
+/// Floats, dates, tables and nested arrays are invalid for every key.
 #[test]
 fn the_file_s_other_kinds_are_wrong_for_every_key() {
     let folder = scratch();
@@ -178,7 +178,7 @@ fn the_file_s_other_kinds_are_wrong_for_every_key() {
     }
 }
 
-/// How the messages look, one of each kind.
+/// Compares one message of each kind with the insta snapshot.
 #[test]
 fn messages() {
     let folder = scratch();
@@ -232,7 +232,6 @@ fn messages() {
     insta::assert_snapshot!("messages", shown);
 }
 
-/// A value that is no text at all.
 #[test]
 fn a_value_that_is_not_utf_8() {
     use std::os::unix::ffi::OsStrExt as _;
@@ -244,7 +243,7 @@ fn a_value_that_is_not_utf_8() {
     assert!(variable.code == 78 && variable.stderr.contains("(variable E2D_DATA_DIR): not UTF-8"), "{variable:#?}");
 }
 
-/// A file as large as a disk is not read into memory.
+/// e2d limits how much of the configuration file it reads into memory.
 #[test]
 fn a_file_without_end_is_refused() {
     let ended = crate::e2d(&["run", "--config", "/dev/zero"]);

@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::process::{Command, Output};
 use std::time::Duration;
 
-/// How long anything may take that a node does by itself.
+/// Timeout for anything that a node does automatically.
 pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
 
 pub(crate) struct Machine {
@@ -17,7 +17,7 @@ pub(crate) struct Machine {
     pub(crate) data: Utf8PathBuf,
 }
 
-/// How one run ended.
+/// The exit code and output of one command.
 #[derive(Debug)]
 pub(crate) struct Ended {
     pub(crate) code: Option<i32>,
@@ -48,10 +48,10 @@ impl Machine {
         self.network.node(1).address().to_string()
     }
 
-    /// A program on this machine.
+    /// Builds a command that runs in this machine's network namespace.
     pub(crate) fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
         let mut command = self.network.node(1).command(program);
-        // The tests' own variables are none of the programs'.
+        // The tests' own `E2D_` variables must not configure the binary under test.
         for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {
             command.env_remove(name);
         }
@@ -68,7 +68,8 @@ impl Machine {
         Ok(command)
     }
 
-    /// Makes an authority and certificates for this machine in a folder of this name, and a configuration that names them.
+    /// Creates a CA and this machine's certificates in the subdirectory `name`. Returns a configuration file that uses
+    /// them.
     pub(crate) fn keys(&self, name: &str) -> Result<Utf8PathBuf> {
         let (folder, config) = (self.folder().join(name), self.folder().join("e2d.toml"));
         let run = |arguments: &[&str]| -> Result<()> {
@@ -101,7 +102,7 @@ impl Machine {
         self.scratch.spawn("node", &mut self.e2d(&[&run[..], more].concat())?)
     }
 
-    /// Runs the node where it is to end by itself.
+    /// Runs a node that is expected to exit, and returns its exit code and log.
     pub(crate) fn run_to_end(&self, more: &[&str]) -> Result<Ended> {
         let mut process = self.run(more)?;
         let status = process.wait(PATIENCE)?;
@@ -119,19 +120,19 @@ impl Machine {
         Ok(node)
     }
 
-    /// Stops the node in order, its etcd with it.
+    /// Gracefully stops the node and its etcd.
     pub(crate) fn stop(mut node: Process) -> Result<()> {
         node.terminate()?;
         ensure!(node.wait(PATIENCE)?.success(), "{}", node.last_line());
         Ok(())
     }
 
-    /// Runs a verb.
+    /// Runs an e2d command.
     pub(crate) fn verb(&self, arguments: &[&str]) -> Result<Ended> {
         Ok(self.e2d(arguments)?.output()?.into())
     }
 
-    /// Runs a verb that is to go well.
+    /// Runs an e2d command that must succeed, and returns its stdout.
     pub(crate) fn done(&self, arguments: &[&str]) -> Result<String> {
         let ended = self.verb(arguments)?;
         ensure!(ended.code == Some(0), "{arguments:?}: {ended:#?}");
@@ -146,7 +147,7 @@ impl Machine {
         self.json(&["status"])
     }
 
-    /// etcdctl with the variables that `e2d env` prints, evaluated by a shell.
+    /// Runs etcdctl from a shell that has evaluated the output of `e2d env`.
     pub(crate) fn etcdctl(&self, env: &[&str], arguments: &str) -> Result<String> {
         let variables = self.done(&[&["env"], env].concat())?;
         let script = format!("{variables}exec {}/etcdctl {arguments}", self.etcd);
@@ -157,13 +158,13 @@ impl Machine {
         Ok(ended.stdout)
     }
 
-    /// The story is over, and the logs hold nothing that was not announced.
+    /// Ends the test, and fails if the logs contain a warning or error that `gate` does not allow.
     pub(crate) fn passed(self, gate: &LogGate) -> Result<()> {
         self.scratch.passed(gate)
     }
 }
 
-/// A program with another view of the mounts: `setup` is run first, as a shell's commands.
+/// Builds an e2d command that runs in its own mount namespace, after the shell commands in `setup`.
 pub(crate) fn mounted(machine: &Machine, setup: &str, arguments: &[&str]) -> Result<Command> {
     let mut command = machine.command("unshare");
     let script = format!("set -e; {setup}; exec \"$@\"");
@@ -171,7 +172,7 @@ pub(crate) fn mounted(machine: &Machine, setup: &str, arguments: &[&str]) -> Res
     Ok(command)
 }
 
-/// What any node may say here.
+/// Returns the log messages that every test here allows.
 pub(crate) fn gate() -> LogGate {
     LogGate::new().allow("RestoreToolUnavailable", "etcd 3.4 may stand without etcdutl")
 }

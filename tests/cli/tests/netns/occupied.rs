@@ -9,7 +9,7 @@ fn machine(story: &str) -> Result<Machine> {
     Machine::new(story, EtcdVersion::DEFAULT)
 }
 
-/// What a node says that cannot have what it needs.
+/// Checks that the node exits with `code`, and prints an error, a hint and every string in `expected`.
 fn refused(machine: &Machine, code: i32, more: &[&str], said: &[&str]) -> Result<()> {
     let ended = machine.run_to_end(more)?;
     ensure!(ended.code == Some(code), "{more:?}: {ended:#?}");
@@ -19,15 +19,15 @@ fn refused(machine: &Machine, code: i32, more: &[&str], said: &[&str]) -> Result
     Ok(())
 }
 
-/// Exit code 75: another program may give the place free.
+/// Exit code 75 means a temporary failure: the other process may release the lock or port.
 #[test]
 fn who_comes_second_is_told_to_try_again() -> Result<()> {
     let machine = machine("second")?;
     let node = machine.serve(&[])?;
-    // The log is the same file: what follows is said by the second alone.
+    // Both nodes log to the same file, but only the second logs these messages.
     refused(&machine, 75, &[], &["error: DataDirLocked: ", "e2d/lock", "another e2d"])?;
     let other = machine.folder().join("other");
-    // And each port that somebody else has is named by its flag.
+    // The error for each port in use names its flag.
     let mut given = vec!["--data-dir", other.as_str()];
     for (flag, free) in [
         ("--client-addr", "127.0.0.1:12379"),
@@ -38,7 +38,7 @@ fn who_comes_second_is_told_to_try_again() -> Result<()> {
         refused(&machine, 75, &given, &["error: ListenFailed: ", flag])?;
         given.extend([flag, free]);
     }
-    // The admin API has a port where there are keys.
+    // The admin API listens on a port only if certificates are configured.
     let config = machine.keys("keys")?;
     given.extend(["--config", config.as_str(), "--admin-addr", "127.0.0.1:2379"]);
     refused(&machine, 75, &given, &["--admin-addr"])?;
@@ -47,7 +47,7 @@ fn who_comes_second_is_told_to_try_again() -> Result<()> {
     machine.passed(&gate())
 }
 
-/// Exit code 78: it will never pass by itself, and nothing was touched.
+/// Exit code 78 means that a retry will not help. The data is unchanged.
 #[test]
 fn data_of_another_owner_is_left_alone() -> Result<()> {
     let machine = machine("owner")?;
@@ -92,7 +92,7 @@ fn without_a_server_there_is_no_node() -> Result<()> {
     machine.passed(&LogGate::new())
 }
 
-/// S14 S15 S20: a store that takes nothing ends no node, and is said; what can be read of it is read.
+/// S14 S15 S20: the node keeps serving and reports the failed snapshots. Commands can still read the store.
 #[test]
 fn a_store_that_takes_nothing_is_said_and_ends_nothing() -> Result<()> {
     let machine = machine("read-only")?;
@@ -123,7 +123,7 @@ fn a_store_that_takes_nothing_is_said_and_ends_nothing() -> Result<()> {
     let run = ["run", "--etcd-bin-dir", machine.etcd.as_str(), "--log-format", "json", "--snapshot-interval", "1s"];
     let mut command = mounted(&machine, &read_only, &[&run[..], &common[..]].concat())?;
     let node = machine.scratch.spawn("read-only", &mut command)?;
-    // Nothing new is nothing to archive.
+    // e2d takes a snapshot only if the data has changed.
     wait_for(PATIENCE, "a write", || machine.etcdctl(&[], "put a b"))?;
     says_that_no_archive_is_taken(&machine)?;
     Machine::stop(node)?;
@@ -131,7 +131,7 @@ fn a_store_that_takes_nothing_is_said_and_ends_nothing() -> Result<()> {
     machine.passed(&gate.allow("FinalDeltaFailed", "nor anything else"))
 }
 
-/// S14: nothing of what is there is given for what does not fit.
+/// S14: existing backups are not deleted to make space for a new one.
 #[test]
 fn a_full_store_is_said_and_ends_nothing() -> Result<()> {
     let machine = machine("full")?;
@@ -147,7 +147,7 @@ fn a_full_store_is_said_and_ends_nothing() -> Result<()> {
         ensure!(status["store"]["verified"].as_u64() >= Some(1), "{status:#}");
         Ok(())
     })?;
-    // What hardly compresses, and more of it than the store holds.
+    // Write more incompressible data than the store can hold.
     for n in 0..12 {
         machine.etcdctl(&[], &format!("put full-{n} \"$(head -c 90000 /dev/urandom | base64 -w0)\""))?;
     }

@@ -4,17 +4,17 @@ use crate::machine::{Ended, Machine, PATIENCE, gate};
 use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, Parts, wait_for};
 
-/// Without keys and with them, beside a daemon that runs and one that is killed.
+/// `env` gets the endpoint from a running daemon, and falls back to the data directory when the daemon is down.
 #[test]
 fn etcdctl_reaches_the_cluster_by_what_env_says() -> Result<()> {
     for version in EtcdVersion::covered()? {
         let machine = Machine::new("env", version)?;
         let mut node = machine.serve(&["--client-addr", "127.0.0.1:4001"])?;
-        // The configuration of the verb says nothing of the port: the daemon does.
+        // The command's own configuration does not have the port, so it must come from the daemon.
         ensure!(machine.done(&["env"])?.contains("ETCDCTL_ENDPOINTS=http://127.0.0.1:4001\n"));
         machine.etcdctl(&[], "put a b")?;
         node.kill()?;
-        // The disk knows the member, and not the port.
+        // The data directory records the member, but not its client port.
         ensure!(machine.done(&["env"])?.contains("ETCDCTL_ENDPOINTS=http://127.0.0.1:2379\n"));
         let node = machine.serve(&["--client-addr", "127.0.0.1:4001"])?;
         Machine::stop(node)?;
@@ -23,7 +23,7 @@ fn etcdctl_reaches_the_cluster_by_what_env_says() -> Result<()> {
     Ok(())
 }
 
-/// With certificates they are in the variables, and the client's own is taken.
+/// With TLS, `env` prints the certificate paths and selects the client certificate.
 #[test]
 fn certificates_are_part_of_the_variables() -> Result<()> {
     let machine = Machine::new("env-tls", EtcdVersion::DEFAULT)?;
@@ -39,7 +39,7 @@ fn certificates_are_part_of_the_variables() -> Result<()> {
     machine.passed(&gate())
 }
 
-/// A verb that was told of no store looks into the daemon's; one that was told otherwise does not.
+/// A command uses the daemon's backup store unless its own flags or file name one.
 #[test]
 fn verbs_look_into_the_store_of_the_daemon() -> Result<()> {
     let machine = Machine::new("store", EtcdVersion::DEFAULT)?;
@@ -66,7 +66,7 @@ fn verbs_look_into_the_store_of_the_daemon() -> Result<()> {
     let config = machine.folder().join("e2d.toml");
     fs_err::write(&config, format!("snapshot-url = {other:?}\n"))?;
     ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(Vec::is_empty), "a file says otherwise");
-    // What a file says of other things names no store.
+    // A file that sets only other keys does not override the store.
     fs_err::write(&config, "required-cluster-size = 3\n")?;
     ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(|rows| !rows.is_empty()));
     Machine::stop(node)?;
@@ -80,7 +80,7 @@ fn verbs_look_into_the_store_of_the_daemon() -> Result<()> {
     machine.passed(&gate())
 }
 
-/// The variables of the former program, as its units set them, run a node and are found by the verbs beside it.
+/// The environment variables that Go e2d's units set configure both the daemon and the commands.
 #[test]
 fn variables_of_the_former_program_run_a_node() -> Result<()> {
     let machine = Machine::new("former", EtcdVersion::V3_4)?;

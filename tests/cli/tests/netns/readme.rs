@@ -6,14 +6,14 @@ use e2d_testkit::{EtcdVersion, Parts};
 
 const README: &str = include_str!("../../../../README.md");
 
-/// The commands below a heading.
+/// Returns the first shell block under a README heading.
 fn commands(heading: &str) -> Result<&'static str> {
     let (_, section) = README.split_once(&format!("\n### {heading}\n")).context("no such heading")?;
     let (_, block) = section.split_once("\n```sh\n").context("no commands")?;
     Ok(block.split_once("```").context("an open block")?.0)
 }
 
-/// A machine with its disk is gone, and another one brings the data back.
+/// A node loses its disk, and a new node restores the data from the backup store.
 #[test]
 fn everything_is_lost_and_comes_back() -> Result<()> {
     let machine = Machine::new("readme", EtcdVersion::DEFAULT)?;

@@ -5,7 +5,7 @@ use anyhow::{Result, ensure};
 use e2d_testkit::{EtcdVersion, wait_for};
 use serde_json::Value;
 
-/// S15: what is taken on demand is verified, and is there when the verb ends.
+/// S15: the snapshot is stored and verified by the time the command exits.
 #[test]
 fn a_backup_on_demand_is_there_and_verified() -> Result<()> {
     let machine = Machine::new("save", EtcdVersion::DEFAULT)?;
@@ -22,13 +22,13 @@ fn a_backup_on_demand_is_there_and_verified() -> Result<()> {
     machine.passed(&gate())
 }
 
-/// S7 S9 S15: what a node archived comes back in a plain etcd of the same version, above the revision that
-/// clients have seen, with everything before compacted.
+/// S7 S9 S15: a plain etcd of the same version serves a restored snapshot. Its revision is above any that clients have
+/// seen, and all earlier revisions are compacted.
 #[test]
 fn a_plain_etcd_serves_what_was_restored() -> Result<()> {
     for version in EtcdVersion::covered()? {
         let machine = Machine::new("restore", version)?;
-        // 3.4 brings no etcdutl: it stands beside a newer one.
+        // etcd 3.4 has no etcdutl, so it uses that of a newer version.
         let newer = machine.folder().join("bin");
         fs_err::create_dir(&newer)?;
         let parts = e2d_testkit::Parts::locate()?;
