@@ -11,7 +11,8 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// `name` is the operation, and `body` the request of a JSON protocol.
+/// Returns the IAM access that a request needs. `name` is the operation, and `body` is the request body if the service
+/// uses a JSON protocol.
 pub(crate) fn of(api: &Api, Scope { account, region }: &Scope, name: &str, query: &Query, body: &Value) -> Access {
     let service = query.service.as_str();
     let arn = |resource: String| format!("arn:aws:{service}:{region}:{account}:{resource}");
@@ -49,7 +50,7 @@ pub(crate) fn of(api: &Api, Scope { account, region }: &Scope, name: &str, query
     Access { operation: action.clone(), action, resource, context }
 }
 
-/// The alias of the key that a KMS request uses.
+/// Returns the alias of the key that a KMS request uses.
 fn alias<'a>(resources: &'a [Resource], body: &Value) -> Option<&'a Resource> {
     // moto's ciphertext starts with the key id.
     let ciphertext = BASE64_STANDARD.decode(body["CiphertextBlob"].as_str().unwrap_or_default()).ok()?;

@@ -21,7 +21,7 @@ pub(crate) fn set_capacity(group: &str, capacity: usize) -> Query {
     Query::new("autoscaling:SetDesiredCapacity", &[(GROUP_NAME, group), ("DesiredCapacity", &capacity.to_string())])
 }
 
-/// The lifecycle actions that a transition starts.
+/// Returns the lifecycle actions that a transition starts.
 pub(crate) fn actions(moto: &mut Moto, group: &str, transition: &str) -> Result<Vec<Action>> {
     let response = moto.call(&Query::new("autoscaling:DescribeLifecycleHooks", &[(GROUP_NAME, group)]))?;
     let hooks = response.list("DescribeLifecycleHooksResult/LifecycleHooks").iter();

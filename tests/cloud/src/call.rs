@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 pub struct Call {
     /// Id of the calling instance; `None` for the operator.
     pub instance: Option<String>,
-    /// IAM action.
     pub action: String,
     /// ARN, or `*`.
     pub resource: String,
@@ -23,7 +22,8 @@ impl Call {
     }
 }
 
-/// Selects an operator's request whose response is withheld after the request has taken effect.
+/// Selects an operator request whose response the emulator withholds after the request has taken effect. This is
+/// unrelated to `e2d hold`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Hold {
     /// The next request with this IAM action.

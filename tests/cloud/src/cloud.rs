@@ -1,4 +1,4 @@
-//! The driver: starts the emulator and exposes the operator's side of it.
+//! Starts the emulator, and provides the API that tests use to act as the operator.
 
 use crate::api::Api;
 use crate::autoscaling::{self, GROUP_NAME, LAUNCHING, TERMINATING};
@@ -112,7 +112,7 @@ impl Cloud {
         change(&mut lock(&self.api.state).conditions);
     }
 
-    /// The injected faults.
+    /// Returns the injected faults.
     #[must_use]
     pub fn conditions(&self) -> Conditions {
         lock(&self.api.state).conditions.clone()
@@ -359,7 +359,7 @@ impl Drop for Cloud {
     fn drop(&mut self) {
         lock(&self.api.state).closed = true;
         if let Some(supervisor) = self.supervisor.take() {
-            // A panic has been printed already.
+            // The thread's panic, if any, has already been printed.
             let _ = supervisor.join();
         }
     }

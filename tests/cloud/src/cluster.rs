@@ -56,14 +56,13 @@ fn common_warnings() -> LogGate {
 pub struct Cluster {
     writer: Option<Writer>,
     history: Arc<Mutex<History>>,
-    /// The region it runs in.
     pub cloud: Cloud,
     gate: LogGate,
     scratch: Scratch,
 }
 
 impl Cluster {
-    /// An empty group without hooks or writer.
+    /// Creates an empty Auto Scaling group, with no lifecycle hooks and no writer.
     pub fn with_image(name: &str, image: Image) -> Result<Self> {
         let scratch = Scratch::new(name)?;
         let cloud = Cloud::start(&scratch, image)?;
@@ -71,7 +70,7 @@ impl Cluster {
         Ok(Self { writer: None, history: Arc::default(), cloud, gate: common_warnings(), scratch })
     }
 
-    /// An empty group with both hooks, whose instances run e2d with [`FLAGS`].
+    /// Creates an empty Auto Scaling group with launch and termination hooks, whose instances run e2d with [`FLAGS`].
     pub fn new(name: &str) -> Result<Self> {
         let cluster = Self::with_image(name, e2d_image(&FLAGS))?;
         cluster.cloud.add_hooks(GROUP, Duration::from_mins(10))?;
@@ -108,7 +107,7 @@ impl Cluster {
         self.directory().join("s3/store/etcd")
     }
 
-    /// The lineage object.
+    /// Reads the lineage object.
     pub fn lineage(&self) -> Result<Value> {
         Ok(serde_json::from_slice(&fs_err::read(self.store().join("lineage"))?)?)
     }
@@ -136,7 +135,7 @@ impl Cluster {
         serde_json::from_slice(&output.stdout).with_context(|| String::from_utf8_lossy(&output.stderr).into_owned())
     }
 
-    /// Waits until one wait or degraded condition in `e2d status` contains all of `words`.
+    /// Waits until one wait or degraded condition in `e2d status` contains all of `substrings`.
     pub fn wait_status(&self, instance: &Instance, words: &[&str]) -> Result<()> {
         wait_for(TIMEOUT, &format!("{words:?} in the status of {}", instance.id), || {
             let status = self.status(instance)?;
@@ -168,7 +167,8 @@ impl Cluster {
         self.etcd(instance, async |client| client.get("probe", None).await).is_ok()
     }
 
-    /// The voters, leader first, if exactly three running instances serve and they are one cluster's only members.
+    /// Returns the voters, leader first. Fails unless exactly three running instances serve, and they are the only
+    /// members of one cluster.
     pub fn voters(&self) -> Result<Vec<Instance>> {
         let mut voters = self.cloud.running()?;
         voters.retain(|instance| instance.booted.is_some() && self.serves(instance));
@@ -223,7 +223,8 @@ impl Cluster {
         lock(&self.history).acks.len()
     }
 
-    /// Acknowledgement times of the writes that are missing or wrong on any voter. Fails if a revision ever went back.
+    /// Returns the acknowledgement times of the writes that are missing or wrong on any voter. Fails if the revision
+    /// ever decreased.
     pub fn lost(&self) -> Result<Vec<Instant>> {
         let acks = lock(&self.history).acks.clone();
         ensure!(!acks.is_empty(), "no write was acknowledged");
@@ -256,13 +257,13 @@ impl Cluster {
         self
     }
 
-    /// Allows the warning of a member that outlives its epoch, as after a recovery from quorum loss.
+    /// Allows the warning that a surviving member logs when it joins a new epoch, as after a recovery from quorum loss.
     #[must_use]
     pub fn allow_recovery(self) -> Self {
         self.allow("quarantined etcd data", "a survivor quarantines its data when it joins the new epoch")
     }
 
-    /// Ends a benchmark or an interactive session: like [`Cluster::finish`], but only panics and errors count.
+    /// Ends a benchmark or an interactive session. Like [`Cluster::finish`], but warnings in the logs are allowed.
     pub fn close(mut self) -> Result<()> {
         self.stop_writer();
         let instances = self.cloud.instances()?;

@@ -11,7 +11,7 @@ fn state_filter(query: &Query) -> Option<String> {
     Some(format!("{}.Value", name.strip_suffix(".Name")?))
 }
 
-/// Fails the requests that the API reference says EC2 fails, during a zone outage or in a large account.
+/// Rejects the requests that, according to its API reference, EC2 fails during a zone outage or in a large account.
 pub(crate) fn admit(state: &State, query: &Query) -> Result<(), ApiError> {
     const INDEXED_FILTERS: [&str; 7] = [
         "attachment.instance-id",
@@ -47,7 +47,8 @@ pub(crate) fn admit(state: &State, query: &Query) -> Result<(), ApiError> {
     Ok(())
 }
 
-/// The query for moto, whose instances change state before their processes do.
+/// Rewrites a query so that moto returns instances in every state, because moto changes an instance's state before its
+/// processes have stopped.
 pub(crate) fn in_any_state(query: &Query) -> Query {
     let mut query = query.unpaged();
     if let Some(prefix) = state_filter(&query) {
@@ -116,7 +117,7 @@ fn patch(mut item: Element, instance: &Instance) -> Element {
     item
 }
 
-/// Adds attachments. To moto, the interfaces of a stack are always available.
+/// Adds attachment details, because moto reports the interfaces of a stack as always available.
 pub(crate) fn describe_interfaces(state: &State, query: &Query, mut response: Element) -> Element {
     let interfaces = &mut response.entry("networkInterfaceSet").children;
     for interface in &mut *interfaces {

@@ -231,7 +231,8 @@ fn admit_operator(faults: &OperatorFaults, service: &str, call: &Call) -> Result
     if faults.denied_action.as_ref() == Some(&call.action) { Err(denied(service)) } else { Ok(()) }
 }
 
-/// AWS does not always name the action, so a client must not depend on that.
+/// Returns an access-denied error that does not name the action. AWS does not always name it, so a client must not
+/// depend on that.
 fn denied(service: &str) -> ApiError {
     let (status, code) = match service {
         "ec2" => (403, "UnauthorizedOperation"),

@@ -29,9 +29,7 @@ pub type Image = Box<dyn Fn(&Host) -> Result<Command> + Send + Sync>;
 /// The machine behind an instance.
 #[derive(Debug)]
 pub struct Host {
-    /// Instance id.
     pub id: String,
-    /// Network namespace.
     pub namespace: Namespace,
     /// Directory that survives a stop and start.
     pub disk: Utf8PathBuf,
@@ -65,7 +63,7 @@ impl Host {
     }
 
     fn power_off(&self, main: Process) -> Result<()> {
-        // The link goes first: a machine that loses power does not reset its connections.
+        // Take the link down first, because a machine that loses power does not reset its connections.
         self.namespace.ip(&["link", "set", "eth0", "down"])?;
         drop(main);
         wait_for(TIMEOUT, "the instance's processes to die", || {

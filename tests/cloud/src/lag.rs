@@ -6,7 +6,7 @@ use crate::iam::Access;
 use crate::query::{ApiError, Query};
 use crate::state::State;
 
-/// Counts a read of `subject`, and returns whether it is one of the first ones since the subject was written.
+/// Counts a read of `subject`, and returns whether it is among the first `stale_reads` reads since the last write.
 fn is_stale(state: &mut State, subject: &str) -> bool {
     let reads = state.reads.entry(subject.into()).or_default();
     *reads += 1;
@@ -36,7 +36,7 @@ pub(crate) fn admit(state: &mut State, query: &Query, access: &Access) -> Result
     Ok(())
 }
 
-/// Hides new Auto Scaling groups, and then their first capacity above 0.
+/// Makes the first reads omit a new Auto Scaling group, and the first reads after it scales up report a capacity of 0.
 pub(crate) fn amend(state: &mut State, query: &Query, response: &mut Element) {
     if state.conditions.stale_reads == 0 || query.get("Action") != "DescribeAutoScalingGroups" {
         return;

@@ -16,7 +16,7 @@ pub(crate) struct Launch {
 }
 
 impl Launch {
-    /// `None` unless the group belongs to a stack and its launch template names an interface.
+    /// Returns `None` unless the group belongs to a stack and its launch template names an interface.
     pub(crate) fn of(group: &str, resources: &[Resource]) -> Option<Self> {
         let find = |id: &str| resources.iter().find(|resource| resource.id == id);
         let specification = &find(group)?.properties["LaunchTemplate"];

@@ -42,8 +42,8 @@ pub use xml::Element;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-/// Deadline of every wait. Shorter than e2d's `--health-check-timeout` and the hook timeouts, so that neither can make a
-/// test pass.
+/// Timeout of every wait. It is shorter than e2d's `--health-check-timeout` and the hook timeouts, so that no test
+/// passes merely because one of those expired.
 pub const TIMEOUT: Duration = Duration::from_mins(3);
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {

@@ -1,4 +1,4 @@
-//! A blocking client for moto. Every change passes through the gateway, so reads are cached until the next one.
+//! A blocking client for moto. Every write passes through the gateway, so reads are cached until the next write.
 
 use crate::query::{ApiError, Query};
 use crate::state::REGION;

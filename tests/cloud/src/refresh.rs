@@ -17,7 +17,7 @@ pub(crate) struct Refresh {
 }
 
 impl Refresh {
-    /// The calls to make now.
+    /// Advances the refresh, and returns the Auto Scaling calls to make now.
     pub(crate) fn step(&mut self, instances: &[Instance]) -> Vec<Query> {
         let active = || instances.iter().filter(|instance| instance.group == self.group && instance.is_active());
         if self.done || active().any(|instance| instance.lifecycle == Lifecycle::PendingWait) {

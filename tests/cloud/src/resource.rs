@@ -10,7 +10,6 @@ pub(crate) const LAUNCH_TEMPLATE: &str = "AWS::EC2::LaunchTemplate";
 /// A resource of a stack.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Resource {
-    /// Stack name.
     pub stack: String,
     /// Name in the template.
     pub logical_id: String,

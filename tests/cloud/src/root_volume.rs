@@ -5,7 +5,7 @@ use crate::{Cloud, Instance, Lifecycle, lock};
 use anyhow::Result;
 
 impl Cloud {
-    /// Runs the termination hooks, and then reboots the instance with an empty disk. IMDS announces none of it.
+    /// Runs the termination hooks, and then reboots the instance with an empty disk. IMDS reports none of these steps.
     pub fn replace_root_volume(&self, instance: &Instance) -> Result<()> {
         let instances = std::slice::from_ref(instance);
         self.start_hooks(instance, TERMINATING, Lifecycle::ReplacingRootVolumeWait)?;

@@ -41,7 +41,7 @@ pub(crate) fn access(head: &Parts, body: &[u8]) -> Access {
         ("POST", "uploadId") => ("CompleteMultipartUpload", "PutObject"),
         ("DELETE", "uploadId") => ("AbortMultipartUpload", "AbortMultipartUpload"),
         ("POST", "delete") => {
-            // The first key stands for the batch.
+            // The first key represents the whole batch.
             let batch = Element::parse(&String::from_utf8_lossy(body)).unwrap_or_default();
             path = format!("{path}/{}", batch.text("Object/Key"));
             (

@@ -17,7 +17,7 @@ pub(crate) fn arn(service: &str, resource: &str) -> String {
     format!("arn:aws:{service}:{REGION}:{ACCOUNT}:{resource}")
 }
 
-/// Faults of the requests that do not come from an instance.
+/// Faults injected into the operator's requests, which are those that do not come from an instance.
 #[derive(Clone, Debug, Default)]
 pub struct OperatorFaults {
     /// IAM action that is denied.
@@ -124,7 +124,7 @@ impl State {
         self.instances.iter_mut().find(|instance| instance.id == id).with_context(|| format!("no instance {id}"))
     }
 
-    /// The instance to which an interface is attached. A primary interface is released only by termination.
+    /// Returns the instance to which an interface is attached. A primary interface is released only by termination.
     pub(crate) fn holder(&self, interface: &str) -> Option<&Instance> {
         self.instances.iter().find(|i| i.interface() == Some(interface) && i.state != InstanceState::Terminated)
     }

@@ -1,4 +1,4 @@
-//! A client that writes to every powered instance in turn and records acknowledgements.
+//! A client that writes to every powered-on instance in turn and records acknowledgements.
 //!
 //! Writes overlap, so a hanging member does not take the load off the others.
 
@@ -28,7 +28,8 @@ pub(crate) struct History {
     sent: usize,
     revision: i64,
     pub(crate) acks: Vec<Ack>,
-    /// First write whose revision was not above all that were acknowledged before it was sent: a rollback, or two clusters.
+    /// The first write whose revision was not above every revision acknowledged before it was sent. This indicates a
+    /// rollback or a split brain.
     pub(crate) regression: Option<String>,
 }
 
@@ -55,7 +56,7 @@ impl Drop for Writer {
     fn drop(&mut self) {
         if let Some((stop, thread)) = self.0.take() {
             drop(stop);
-            // A panic has been printed already.
+            // The thread's panic, if any, has already been printed.
             let _ = thread.join();
         }
     }
@@ -76,7 +77,7 @@ async fn run(api: Arc<Api>, history: Arc<Mutex<History>>, interval: Duration) {
         }
         for address in powered {
             ticks.tick().await;
-            // A write that fails or times out promises nothing.
+            // A write that fails or times out may or may not be applied, so it is not recorded.
             tokio::spawn(tokio::time::timeout(WRITE_TIMEOUT, write(address, history.clone())));
         }
     }

@@ -21,7 +21,7 @@ impl Element {
         element
     }
 
-    /// A list member with the non-empty `fields`, which are plain text.
+    /// Builds a `member` list element from the non-empty `fields`, and escapes their text.
     pub(crate) fn member(fields: &[(&str, &str)]) -> Self {
         let mut member = Self::new("member", &[]);
         for (path, text) in fields.iter().filter(|(_, text)| !text.is_empty()) {

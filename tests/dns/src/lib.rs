@@ -42,7 +42,7 @@ impl Testbed {
         self.scratch.path().join(file)
     }
 
-    /// Writes a private file in place.
+    /// Writes a file with mode 0600, overwriting it in place.
     pub fn write(&self, file: &str, text: &str) -> Result<()> {
         fs_err::write(self.path(file), text)?;
         Ok(fs_err::set_permissions(self.path(file), Permissions::from_mode(0o600))?)

@@ -1,4 +1,4 @@
-//! A client that writes to the API continuously and records the gaps between successful writes.
+//! A client that writes to the Kubernetes API continuously and records the gaps between successful writes.
 
 use crate::Laptop;
 use anyhow::{Result, ensure};
@@ -10,27 +10,21 @@ use serde_json::json;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-/// How often it writes.
 const EVERY: Duration = Duration::from_millis(50);
-/// How long it waits for an answer.
 const PATIENCE: Duration = Duration::from_secs(2);
 
-/// It writes for as long as the test runs.
+/// A background client that writes until the test ends.
 pub struct Caller(Arc<Mutex<Gaps>>);
 
 struct Gaps {
-    /// When the last write that was taken was begun.
+    /// Start time of the last successful write.
     last: Instant,
     longest: Duration,
     writes: u64,
 }
 
 impl Caller {
-    /// Begins to write.
-    ///
-    /// # Errors
-    ///
-    /// There is no kubeconfig, or no way into the laptop's network.
+    /// Starts writing. Fails if there is no kubeconfig, or the test's network namespace cannot be entered.
     pub fn start(laptop: &Laptop) -> Result<Self> {
         let kubeconfig = Kubeconfig::read_from(laptop.place().kubeconfig())?;
         let gaps = Arc::new(Mutex::new(Gaps { last: Instant::now(), longest: Duration::ZERO, writes: 0 }));
@@ -53,18 +47,14 @@ impl Caller {
         Ok(Self(gaps))
     }
 
-    /// The longest time between two writes that were taken, since this was asked last.
+    /// Returns the longest time between two successful writes since the previous call.
     #[must_use]
     pub fn longest_gap(&self) -> Duration {
         let mut gaps = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         std::mem::take(&mut gaps.longest)
     }
 
-    /// Whether a write that began after `moment` was taken.
-    ///
-    /// # Errors
-    ///
-    /// Not yet.
+    /// Fails unless a write that started after `moment` has succeeded.
     pub fn has_written_since(&self, moment: Instant) -> Result<()> {
         let gaps = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         ensure!(gaps.last > moment, "the last of {} writes began {:?} ago", gaps.writes, gaps.last.elapsed());
@@ -72,7 +62,7 @@ impl Caller {
     }
 }
 
-/// Writes on a connection of its own: one that is held would hang with its server.
+/// Writes on a new connection, because a reused one would hang if its API server hangs.
 async fn write(config: &Config, turn: u64) -> Result<()> {
     let maps: Api<ConfigMap> = Api::default_namespaced(Client::try_from(config.clone())?);
     let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "turn"}, "data": {"turn": turn.to_string()}});

@@ -7,7 +7,8 @@ use e2d_testkit::{EtcdVersion, Process, wait_for};
 use serde_json::Value;
 use std::io::Write as _;
 
-/// A node whose own folder is a small file system, which others do not see, with a store elsewhere.
+/// A node whose state directory (`<data-dir>/e2d`) is a small tmpfs in its own mount namespace. Its backup store is on
+/// another file system.
 struct Narrow {
     machine: Machine,
     node: Process,
@@ -33,13 +34,13 @@ impl Narrow {
         Ok(listed.as_array().context("no list")?.clone())
     }
 
-    /// The states of all archives, the newest first.
+    /// Returns the state of each snapshot, newest first.
     fn states(&self) -> Result<Vec<String>> {
         let state = |row: &Value| row["state"].as_str().unwrap_or_default().to_owned();
         Ok(self.list()?.iter().map(state).collect())
     }
 
-    /// Orders an archive, from where the node's own folder can be seen.
+    /// Runs `e2d snapshot save` in the node's mount namespace, where its state directory is visible.
     fn save(&self) -> Result<Ended> {
         let pid = self.node.pid().to_string();
         let mut command = self.machine.command("nsenter");
@@ -53,14 +54,14 @@ impl Narrow {
         Ok(serde_json::from_str(&saved.stdout)?)
     }
 
-    /// The node's own folder, as it sees it.
+    /// Returns a path to the state directory as the node sees it.
     fn home(&self) -> Utf8PathBuf {
         let root = Utf8PathBuf::from(format!("/proc/{}/root", self.node.pid()));
         root.join(self.machine.data.join("e2d").as_str().trim_start_matches('/'))
     }
 }
 
-/// Takes all room on a file system but half a mebibyte.
+/// Fills a file system until 512 KiB are free, and returns the path of the ballast file.
 fn fill(folder: &Utf8Path) -> Result<Utf8PathBuf> {
     let path = folder.join("ballast");
     let mut ballast = fs_err::File::create(&path)?;
@@ -71,8 +72,8 @@ fn fill(folder: &Utf8Path) -> Result<Utf8PathBuf> {
     Ok(path)
 }
 
-/// S15 S21: what cannot be read back is not written again and again, and the reason names the place and the room.
-/// When there is room, what was left comes first.
+/// S15 S21: while e2d lacks the disk space to verify a snapshot, it uploads no further ones, and its error names the
+/// directory and the space needed. Once there is space, it verifies the pending snapshot first.
 #[test]
 fn an_archive_that_could_not_be_read_back_is_read_back_first() -> Result<()> {
     let narrow = Narrow::start("scratch")?;
@@ -88,17 +89,17 @@ fn an_archive_that_could_not_be_read_back_is_read_back_first() -> Result<()> {
         let place = format!("{}/e2d: need ", narrow.machine.data);
         ensure!(refused.code == Some(1) && refused.stderr.contains(&place), "{refused:#?}");
         ensure!(refused.stderr.contains("was uploaded but not verified"), "{refused:#?}");
-        // Something changes all the time.
+        // Keep changing the data, so that a new snapshot would differ.
         narrow.machine.etcdctl(&[], "put a c")?;
         let states = narrow.states()?;
         ensure!(states == ["not verified", "verified"], "{states:?}");
     }
     fs_err::remove_file(ballast)?;
-    // What was left holds less than etcd does by now.
+    // The pending snapshot is outdated by now, so e2d verifies it and then takes a new one.
     let saved = narrow.saved()?;
     ensure!(narrow.states()? == ["verified", "verified", "verified"], "{:?}", narrow.list()?);
 
-    // A leader died before it had read its archive back, and nothing has changed since.
+    // Simulate a leader that died before verifying its snapshot, with no writes since.
     let newest = narrow.list()?[0].clone();
     ensure!(newest["id"] == saved["id"], "{newest:#} {saved:#}");
     let name = newest["name"].as_str().context("no name")?;

@@ -19,7 +19,7 @@ pub(super) struct ChangeSet {
     pub(super) id: String,
     pub(super) name: String,
     pub(super) stack_id: String,
-    /// `None` if nothing would change.
+    /// `None` if the change set failed, because nothing would change or validation rejected it.
     pub(super) revision: Option<Revision>,
     changes: Vec<Change>,
     /// The events of a failed early validation.

@@ -31,7 +31,7 @@ fn call(api: &Api, operation: &str, params: &Value) -> Result<Element> {
     api.send(&Query::from_json(operation, params))
 }
 
-/// Returns the id and the ARN.
+/// Creates a resource, and returns its physical ID and ARN.
 fn create(api: &Api, resource: &Resource) -> Result<(String, String)> {
     let properties = &resource.properties;
     let generated = format!("{:.25}-{:.25}-{}", resource.stack, resource.logical_id, lock(&api.state).log.len());
@@ -70,7 +70,7 @@ fn create(api: &Api, resource: &Resource) -> Result<(String, String)> {
     })
 }
 
-/// The properties, with tags in the form that EC2's `Create` calls take.
+/// Returns the properties, with tags in the form that EC2's `Create` calls take.
 fn tagged(resource: &Resource, kind: &str) -> Value {
     let mut params = resource.properties.clone();
     if params["Tags"].is_array() {
@@ -111,7 +111,7 @@ fn apply_interface(api: &Api, interface: &mut Resource) -> Result<()> {
     .map(drop)
 }
 
-/// moto picks addresses at random, including reserved and used ones.
+/// Returns an unused address in the subnet. moto would pick one at random, including reserved and used ones.
 fn free_address(api: &Api, subnet: &str) -> Result<String> {
     let subnets = call(api, "ec2:DescribeSubnets", &json!({"SubnetIds": [subnet]}))?;
     let (network, _) = subnets.text("subnetSet/item/cidrBlock").split_once('/').context("the subnet has no CIDR")?;

@@ -121,7 +121,8 @@ impl Stack {
         Ok(true)
     }
 
-    /// Deletes the obsolete resources on which no other depends. Returns whether none is left.
+    /// Deletes the obsolete resources that no other obsolete resource depends on. Returns whether the cleanup is
+    /// complete.
     fn clean_up(&mut self, api: &Api) -> Result<bool> {
         let is_wanted = |resource: &Resource| {
             self.status.starts_with("UPDATE")
@@ -156,7 +157,8 @@ impl Stack {
         Ok(())
     }
 
-    /// As on AWS, the cause of a failure is only in the resource's event.
+    /// Records the outcome of a resource operation. As on AWS, the cause of a failure appears only in the resource's
+    /// event.
     fn conclude(&mut self, resource: &Resource, verb: &str, result: Result<()>) -> Result<()> {
         if let Err(error) = result {
             let reason = format!("Resource handler returned message: \"{error:#}\"");

@@ -6,7 +6,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The newest resource with a logical id. A replaced one stays in the list until the cleanup.
+/// Returns the newest resource with this logical ID. A replaced resource stays in the list until the cleanup.
 pub(super) fn current<'a>(resources: &'a [Resource], name: &str) -> Option<&'a Resource> {
     resources.iter().rfind(|resource| resource.logical_id == name)
 }
@@ -35,7 +35,7 @@ pub(super) fn resolve(value: &Value, resources: &[Resource]) -> Result<Value> {
     Ok(text.into())
 }
 
-/// Logical ids that `value` names with `keyword`, at any depth.
+/// Returns the logical IDs that `value` references through `keyword`, such as `Ref`, at any depth.
 fn references(value: &Value, keyword: &str) -> Vec<String> {
     match &value[keyword] {
         Value::String(name) => vec![name.clone()],
@@ -52,7 +52,7 @@ pub(super) fn dependencies(definition: &Value) -> Vec<String> {
     ["Ref", "Fn::GetAtt", "DependsOn"].into_iter().flat_map(|keyword| references(definition, keyword)).collect()
 }
 
-/// Logical ids in creation order.
+/// Returns the logical IDs in creation order.
 pub(super) fn order(template: &Value) -> Result<Vec<String>> {
     let mut left: Vec<_> = entries(&template["Resources"]).map(|(name, entry)| (name, dependencies(entry))).collect();
     let mut order = Vec::new();
@@ -87,7 +87,7 @@ fn recreation(kind: &str, property: &str) -> Recreation {
     }
 }
 
-/// The properties of `old` that differ from `new`.
+/// Returns the properties that differ between `old` and `new`, and whether each replaces the resource.
 pub(super) fn difference(kind: &str, old: &Value, new: &Value) -> BTreeMap<String, Recreation> {
     let names = entries(old).chain(entries(new)).map(|(name, _)| name).filter(|name| old[name] != new[name]);
     names.map(|name| (name.clone(), recreation(kind, name))).collect()
@@ -102,7 +102,8 @@ pub(super) struct Change {
     pub(super) properties: BTreeMap<String, Recreation>,
 }
 
-/// As on AWS, every attribute of a modified resource counts as changed, and so does the id of a replaced one.
+/// Computes a change set's entries. As on AWS, every attribute of a modified resource counts as changed, and so does
+/// the ID of a replaced one.
 pub(super) fn changes(template: &Value, resources: &[Resource]) -> Result<Vec<Change>> {
     let mut changes = Vec::new();
     let (mut modified, mut replaced) = (BTreeSet::new(), BTreeSet::new());

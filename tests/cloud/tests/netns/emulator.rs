@@ -48,7 +48,7 @@ fn hooks_delay_launch_and_termination() -> Result<()> {
     assert_eq!(count(cloud, "terminated")?, 0);
     assert!(cloud.call("ec2:DescribeInstances", &[("InstanceId.1", &first[0].id)]).is_err());
 
-    // EC2 bypasses the hooks, and those of the replacement time out.
+    // Termination through EC2 bypasses the hooks. The replacement's hooks then time out.
     cloud.add_hooks(GROUP, Duration::from_secs(1))?;
     cloud.terminate(&cloud.running()?)?;
     cloud.wait_state(&cloud.instances()?[2..3], InstanceState::Terminated)?;

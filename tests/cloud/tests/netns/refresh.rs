@@ -64,7 +64,7 @@ fn rejected_hook_request_is_reported_and_retried() -> Result<()> {
     cluster.cloud.configure(|conditions| conditions.hook_rejection = Some(MESSAGE));
     let instances = cluster.cloud.set_capacity(GROUP, 3)?;
     cluster.wait_status(&instances[0], &["LifecycleHookFailed", MESSAGE])?;
-    // The probes of `doctor` are meant to be invalid.
+    // `doctor` probes permissions with deliberately invalid requests, so the rejection counts as allowed.
     cluster.wait_voters()?;
     let report = text(&cluster.e2d(&instances[0], &[&["doctor"], &FLAGS[..]].concat())?);
     let is_allowed = |line: &str| line.contains("autoscaling:CompleteLifecycleAction") && line.contains("allowed");

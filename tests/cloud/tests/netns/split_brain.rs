@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 /// Long enough for several EC2 polls and a restore.
 const OBSERVATION: Duration = Duration::from_secs(15);
 
-/// Launches three more instances, and checks that they wait and name `reason`.
+/// Launches three more instances, and checks that they do not restore and that their status names `reason`.
 fn launch_waiting(cluster: &Cluster, old: &[Instance], reason: &str) -> Result<Vec<Instance>> {
     let new = cluster.cloud.set_capacity(GROUP, 6)?;
     for instance in &new {

@@ -62,7 +62,8 @@ fn cluster_bootstraps_with_discovery_by_tags() -> Result<()> {
     cluster.cloud.set_capacity("tagged", 3)?;
     let voters = cluster.wait_settled()?;
 
-    // A role from an earlier release lacks this action. Running nodes then use the instances that they know.
+    // An IAM role from an earlier release lacks this action. Running nodes then use the instances that they already
+    // know.
     cluster.cloud.configure(|conditions| {
         (conditions.impaired_zone, conditions.denied_action) = (None, Some("ec2:DescribeTags".into()));
     });
@@ -74,7 +75,7 @@ fn cluster_bootstraps_with_discovery_by_tags() -> Result<()> {
     cluster.allow("DiscoveryFailed", "the replacement knows no instances and may not list tags").finish()
 }
 
-/// The new instances are two days younger, so they would take an absence as proof at once.
+/// The new instances launch two days later, so they would accept an old instance's absence from EC2 as proof at once.
 #[test]
 fn failed_lookup_is_not_proof_of_death() -> Result<()> {
     let mut cluster = Cluster::new("zone-no-proof")?;

@@ -1,4 +1,4 @@
-//! Services enter and leave the answers, and the pool is closed to other keys and separate from e2d's.
+//! DNS answers follow service health. The service gossip pool rejects other keys, and is separate from e2d's gossip.
 
 use anyhow::{Result, ensure};
 use camino::Utf8PathBuf;

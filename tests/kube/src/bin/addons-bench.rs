@@ -6,7 +6,7 @@ use anyhow::{Context, Result, ensure};
 use e2d_testkit::LogGate;
 use e2d_tests_kube::{Laptop, measured};
 
-/// The first argument overrides it.
+/// Default number of runs. The first argument overrides it.
 const RUNS: usize = 5;
 const FACTS: &str = include_str!("../../../../docs/reference/facts.json");
 const CLUSTERS: &str = "{sysenv: prod, region: us-east-1, public_base_domain: example.com, \

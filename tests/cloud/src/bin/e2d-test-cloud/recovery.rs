@@ -37,7 +37,7 @@ pub(crate) fn run(options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// One time for each of [`SCENARIOS`].
+/// Returns one duration for each of [`SCENARIOS`].
 fn measure() -> Result<Vec<Duration>> {
     let mut plain = Cluster::with_image("bench-plain", Box::new(plain_etcd))?;
     plain.start_writer(20)?;

@@ -1,4 +1,4 @@
-//! Measures a large pool in virtual time, with the real gossip engine, timing and announcements (T11).
+//! Measures a large service pool in virtual time, with the real gossip engine, timing and announcements.
 
 use crate::print_durations;
 use crate::world::{World, millis};
@@ -11,7 +11,7 @@ use std::time::Duration;
 const SERVERS: [u32; 3] = [0, 1, 2];
 const SERVICES_PER_ADVERTISER: u16 = 5;
 const LOSS: f64 = 0.02;
-/// IPv4 and UDP.
+/// Combined size of the IPv4 and UDP headers.
 const HEADER_BYTES: usize = 28;
 const STEP: Duration = Duration::from_millis(20);
 
