@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_form_of_a_secret_is_hidden() {
+    fn every_encoding_of_a_secret_is_redacted() {
         let secrets = json!({"a": ["hunter2", "on", ""], "b": {"c": "x\"é\nsecond line"}, "pin": 4711});
         for form in ["hunter2", "aHVudGVyMg==", "on", r#"x\"é\nsecond line"#, "second line", "4711"] {
             assert_eq!(redact(&format!("connection: {form}!"), &secrets), "connection: [redacted]!");

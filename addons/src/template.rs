@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn template_mistakes_are_errors() {
+    fn invalid_templates_are_errors() {
         for template in [json!("${typo}"), json!("${text"), json!("x${map}"), json!({"$each": 1}), json!("${item.a}")] {
             assert!(run(&template).is_err(), "{template}");
         }

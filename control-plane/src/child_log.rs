@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn our_own_errors_keep_their_hint() {
+    fn e2d_errors_keep_their_hint() {
         let log = "note: waiting\nerror: ConfigInvalid: host is invalid\nhint: for example E2D_HOST=::1\nnote: bye\n";
         assert_eq!(cause(log).unwrap(), "ConfigInvalid: host is invalid; hint: for example E2D_HOST=::1");
     }

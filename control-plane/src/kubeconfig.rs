@@ -148,7 +148,7 @@ mod tests {
 
     /// S22: merging replaces only the entries with the same name, and rejects a file that is not a kubeconfig.
     #[test]
-    fn others_stay_in_a_kubeconfig() {
+    fn merging_keeps_the_entries_of_other_clusters() {
         let both = merge(&format!("{}preferences: {{colors: true}}\n", of("other", "precious")), &of("own", "1"));
         let again: Value = serde_saphyr::from_str(&merge(&both.unwrap(), &of("own", "2")).unwrap()).unwrap();
         let users = serde_json::json!([

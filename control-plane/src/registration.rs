@@ -195,7 +195,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn rights_can_be_read() {
+    fn all_rbac_manifests_parse() {
         assert_eq!(rbac_objects().len(), RIGHTS.matches("\nkind: ").count());
     }
 }

@@ -30,19 +30,11 @@ pub struct Service {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ready {
     /// An HTTP GET on loopback succeeds.
-    Http {
-        port: u16,
-        path: &'static str,
-    },
+    Http { port: u16, path: &'static str },
     /// An HTTPS GET on loopback succeeds, with a server certificate from the Kubernetes CA.
-    Https {
-        port: u16,
-        path: &'static str,
-    },
+    Https { port: u16, path: &'static str },
     /// A Unix socket accepts connections.
-    Socket {
-        path: Utf8PathBuf,
-    },
+    Socket { path: Utf8PathBuf },
     /// systemd reports the unit as active, after the component has notified it.
     Unit {
         /// The unit, which must have `Type=notify`.

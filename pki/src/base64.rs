@@ -28,7 +28,7 @@ mod tests {
 
     /// RFC 4648, section 10.
     #[test]
-    fn the_vectors_of_the_rfc() {
+    fn matches_the_rfc_4648_test_vectors() {
         for (plain, text) in [
             ("", ""),
             ("f", "Zg=="),
@@ -45,7 +45,7 @@ mod tests {
     }
 
     #[test]
-    fn one_value_has_one_spelling() {
+    fn non_canonical_input_is_rejected() {
         for text in ["Zh==", "Zh", "Z", "Zg=", "Zg===", "Zm9v=", "Zm 9v", "Zm9-", "====", "=", "Zg==Zg=="] {
             assert!(decode(text.as_bytes()).is_none(), "{text}");
         }
@@ -53,14 +53,14 @@ mod tests {
 
     proptest! {
         #[test]
-        fn what_is_written_is_read(bytes: Vec<u8>) {
+        fn encode_then_decode_round_trips(bytes: Vec<u8>) {
             let text = encode(&bytes);
             prop_assert_eq!(text.capacity(), text.len());
             prop_assert_eq!(decode(text.as_bytes()).unwrap().to_vec(), bytes);
         }
 
         #[test]
-        fn what_is_read_is_written(text in "[A-Za-z0-9+/]{0,40}") {
+        fn decode_then_encode_round_trips(text in "[A-Za-z0-9+/]{0,40}") {
             if let Some(bytes) = decode(text.as_bytes()) {
                 let again = encode(&bytes);
                 prop_assert_eq!(again.trim_end_matches('='), text);

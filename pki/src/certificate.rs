@@ -266,7 +266,7 @@ mod tests {
     });
 
     #[test]
-    fn nothing_may_follow_a_certificate() {
+    fn trailing_bytes_are_rejected() {
         let mut der = REAL.clone();
         Certificate::parse(der.clone().into()).unwrap();
         der.push(0);
@@ -274,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_day_of_rfc_5280_is_a_moment() {
+    fn out_of_range_times_are_clamped() {
         assert_eq!(timestamp(253_402_300_799), Timestamp::from_second(Timestamp::MAX.as_second()).unwrap());
         assert_eq!(timestamp(i64::MIN).as_second(), Timestamp::MIN.as_second());
     }
@@ -282,7 +282,7 @@ mod tests {
     proptest! {
         /// S22.
         #[test]
-        fn hostile_der_is_an_error_at_worst(
+        fn malformed_der_never_panics(
             noise: Vec<u8>,
             flips in proptest::collection::vec((0_usize..600, any::<u8>()), 1..8),
             cut in 0_usize..600,

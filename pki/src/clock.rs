@@ -57,7 +57,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn both_ends_are_valid_and_their_neighbours_are_not() {
+    fn validity_includes_both_endpoints() {
         let now: Timestamp = "2026-11-22T19:00:00.9Z".parse().unwrap();
         let validity = Validity::from(now, SignedDuration::from_hours(1), SignedDuration::from_hours(2)).unwrap();
         assert_eq!(validity.not_before.to_string(), "2026-11-22T18:00:00Z");
@@ -70,7 +70,7 @@ mod tests {
     proptest! {
         /// A clock that is wrong by millennia must not cause a panic.
         #[test]
-        fn any_clock_gives_a_validity_or_none(second in Timestamp::MIN.as_second()..=Timestamp::MAX.as_second()) {
+        fn extreme_timestamps_never_panic(second in Timestamp::MIN.as_second()..=Timestamp::MAX.as_second()) {
             let now = Timestamp::from_second(second).unwrap();
             let life = SignedDuration::from_hours(87_600);
             if let Some(validity) = Validity::from(now, SignedDuration::from_hours(1), life) {

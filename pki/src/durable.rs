@@ -30,10 +30,7 @@ pub enum ReadError {
     TooLarge(Utf8PathBuf),
     /// Any other I/O error.
     #[error("cannot read {path}")]
-    Io {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Io { path: Utf8PathBuf, source: io::Error },
 }
 
 impl ReadError {
@@ -91,7 +88,7 @@ mod tests {
 
     /// S22.
     #[test]
-    fn only_regular_files_of_a_sane_size_are_read() {
+    fn only_regular_files_within_the_size_limit_are_read() {
         let (_guard, dir) = temp_dir();
         let error = |path: &Utf8Path| read(path).err().unwrap().to_string();
         let missing = dir.join("missing");

@@ -69,22 +69,13 @@ pub enum SecretError {
     Read(#[from] ReadError),
     /// The file is world-accessible and must be assumed compromised.
     #[error("{path} is world-accessible (mode {mode:04o}); replace the secret or run `chmod 0600` on it")]
-    Exposed {
-        path: Utf8PathBuf,
-        mode: u32,
-    },
+    Exposed { path: Utf8PathBuf, mode: u32 },
     /// The CA key is invalid.
     #[error("invalid private key {path}")]
-    Key {
-        path: Utf8PathBuf,
-        source: KeyError,
-    },
+    Key { path: Utf8PathBuf, source: KeyError },
     /// The key file's content is invalid.
     #[error("invalid key file {path}")]
-    Material {
-        path: Utf8PathBuf,
-        source: MaterialError,
-    },
+    Material { path: Utf8PathBuf, source: MaterialError },
     /// The file does not contain a valid passphrase.
     #[error("invalid passphrase file {0}: expected one line of at least {LEAST_CHARACTERS} characters")]
     NoPassphrase(Utf8PathBuf),
@@ -288,14 +279,14 @@ mod tests {
     /// This test and the next pin the key derivation, because changing it would partition gossip in every cluster. Both
     /// expected values were computed with an independent HKDF implementation.
     #[test]
-    fn the_secret_of_a_key_file_is_fixed() {
+    fn key_file_secret_matches_the_known_answer() {
         let content: Vec<u8> = (128..160).collect();
         let secret = GossipSecret::of_key_file(&content).unwrap();
         assert_eq!(hex::encode(secret.expose()), "3edcc0a954f9f7d360371e2539966de307acd524ad89a7b35c715319dd27a1d9");
     }
 
     #[test]
-    fn the_secret_of_an_authority_is_fixed() {
+    fn ca_key_secret_matches_the_known_answer() {
         // The published P-256 test key of RFC 6979, appendix A.2.5.
         let key = "-----BEGIN PRIVATE KEY-----\n\
             MEECAQAwEwYHKoZIzj0CAQYIKoZIzj0DAQcEJzAlAgEBBCDJr6nYRbp1FmtcIVdn\n\
@@ -305,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn bad_key_files_are_told_apart() {
+    fn each_invalid_key_file_has_a_specific_error() {
         assert_eq!(refusal(""), MaterialError::TooShort(0));
         assert_eq!(refusal("0123456789abcdef"), MaterialError::TooShort(8));
         assert_eq!(refusal("c2hvcnQ="), MaterialError::TooShort(5));
@@ -320,14 +311,14 @@ mod tests {
     proptest! {
         /// S22. Also checks that a secret is never all zeros.
         #[test]
-        fn any_content_is_a_secret_or_an_error(content: Vec<u8>) {
+        fn arbitrary_key_files_never_panic(content: Vec<u8>) {
             if let Ok(secret) = GossipSecret::of_key_file(&content) {
                 prop_assert_ne!(*secret.expose(), [0; SECRET_BYTES]);
             }
         }
 
         #[test]
-        fn every_bit_counts(mut content in proptest::collection::vec(128_u8..=255, 64..100), bit in 0_usize..512) {
+        fn flipping_any_key_bit_changes_the_secret(mut content in proptest::collection::vec(128_u8..=255, 64..100), bit in 0_usize..512) {
             prop_assume!(variety(&content) > LEAST_VARIETY + 1);
             let before = *GossipSecret::of_key_file(&content).unwrap().expose();
             content[bit / 8] ^= 1 << (bit % 8);

@@ -106,7 +106,7 @@ mod tests {
 
     /// Go e2d failed to deduplicate hosts.
     #[test]
-    fn a_list_has_each_host_once() {
+    fn host_list_is_normalized_and_deduplicated() {
         let hosts =
             Host::list("etcd.Example.com, 10.0.0.1,[fd00::1],,etcd.example.com.,::ffff:10.0.0.1,FD00:0::1").unwrap();
         let shown: Vec<String> = hosts.iter().map(ToString::to_string).collect();
@@ -114,7 +114,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_host_is_named() {
+    fn invalid_hosts_have_specific_errors() {
         for (text, expected) in [
             ("etcd:2379", "\"etcd:2379\" includes a port; specify only the host"),
             ("[::1]:2379", "\"[::1]:2379\" includes a port; specify only the host"),
@@ -134,7 +134,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wildcard_and_an_underscore_are_names() {
+    fn wildcards_and_underscores_are_valid_dns_names() {
         for text in ["*.etcd.example", "node_1", "ip-10-0-0-1.ec2.internal", "xn--bcher-kva.example"] {
             assert_eq!(text.parse(), Ok(Host::Dns(text.into())));
         }
@@ -142,7 +142,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_host_reads_what_it_shows(text in "\\PC{0,40}|[a-z0-9.:*-]{0,40}") {
+        fn display_then_parse_round_trips(text in "\\PC{0,40}|[a-z0-9.:*-]{0,40}") {
             if let Ok(host) = text.parse::<Host>() {
                 prop_assert_eq!(host.to_string().parse(), Ok(host));
             }

@@ -47,20 +47,12 @@ pub struct Identity {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Warning {
     /// The private key is group-accessible.
-    GroupCanReachKey {
-        path: Utf8PathBuf,
-        mode: u32,
-    },
+    GroupCanReachKey { path: Utf8PathBuf, mode: u32 },
     /// One of several CAs is expired or not yet valid, and is ignored.
-    AuthorityNotValid {
-        path: Utf8PathBuf,
-        validity: Validity,
-    },
+    AuthorityNotValid { path: Utf8PathBuf, validity: Validity },
     /// A renewal was interrupted, and the new certificate is still in its `.next` file. The next issuance run renames
     /// it into place.
-    Interrupted {
-        path: Utf8PathBuf,
-    },
+    Interrupted { path: Utf8PathBuf },
 }
 
 /// An error loading an identity. No file is changed, and any previously loaded identity stays in use.
@@ -70,16 +62,10 @@ pub enum IdentityError {
     Read(#[from] ReadError),
     /// A file does not contain the expected PEM block.
     #[error("cannot load {path}")]
-    Pem {
-        path: Utf8PathBuf,
-        source: PemError,
-    },
+    Pem { path: Utf8PathBuf, source: PemError },
     /// A file contains a malformed certificate.
     #[error("cannot load {path}")]
-    Certificate {
-        path: Utf8PathBuf,
-        source: CertificateError,
-    },
+    Certificate { path: Utf8PathBuf, source: CertificateError },
     /// The certificate is not X.509 version 3, so strict verifiers such as rustls reject it.
     #[error("{path} is X.509 version {version}, but version 3 is required; reissue the certificate")]
     Version {
@@ -88,48 +74,28 @@ pub enum IdentityError {
         version: u32,
     },
     #[error("{path} expired at {}; current time is {now}", validity.not_after)]
-    Expired {
-        path: Utf8PathBuf,
-        validity: Validity,
-        now: Timestamp,
-    },
+    Expired { path: Utf8PathBuf, validity: Validity, now: Timestamp },
     /// The certificate is not valid yet, so the clock of this machine or of the issuer is wrong.
     #[error("{path} is not valid before {}; current time is {now}", validity.not_before)]
-    NotYetValid {
-        path: Utf8PathBuf,
-        validity: Validity,
-        now: Timestamp,
-    },
+    NotYetValid { path: Utf8PathBuf, validity: Validity, now: Timestamp },
     /// The private key is malformed, or of a type that TLS does not support.
     #[error("{0} contains an invalid or unsupported private key")]
     Key(Utf8PathBuf),
     /// The private key does not match the certificate.
     #[error("private key {key} does not match certificate {certificate}")]
-    Mismatch {
-        certificate: Utf8PathBuf,
-        key: Utf8PathBuf,
-    },
+    Mismatch { certificate: Utf8PathBuf, key: Utf8PathBuf },
     /// The private key is world-accessible and must be assumed compromised.
     #[error("private key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
-    Exposed {
-        path: Utf8PathBuf,
-        mode: u32,
-    },
+    Exposed { path: Utf8PathBuf, mode: u32 },
     /// A trusted CA file contains a certificate that is not a CA.
     #[error("{path} is not a CA certificate (subject {subject})")]
-    NotAnAuthority {
-        path: Utf8PathBuf,
-        subject: String,
-    },
+    NotAnAuthority { path: Utf8PathBuf, subject: String },
     /// No CA file was given.
     #[error("no trusted CA is configured")]
     NoAuthority,
     /// rustls rejected an identity that passed all other checks.
     #[error("cannot configure TLS with {path}")]
-    Tls {
-        path: Utf8PathBuf,
-        source: rustls::Error,
-    },
+    Tls { path: Utf8PathBuf, source: rustls::Error },
 }
 
 impl IdentityError {

@@ -43,21 +43,15 @@ pub struct FileReport {
 #[serde(rename_all = "kebab-case", tag = "kind")]
 pub enum Content {
     /// One or more certificates. In a chain, the leaf is first.
-    Certificates {
-        certificates: Vec<CertificateReport>,
-    },
+    Certificates { certificates: Vec<CertificateReport> },
     PrivateKey {
         /// The certificate files that match the key.
         certificates: Vec<Utf8PathBuf>,
     },
     /// A private key that is encrypted, malformed or of an unsupported type.
-    UnusableKey {
-        why: String,
-    },
+    UnusableKey { why: String },
     /// The file is unreadable, or contains neither a certificate nor a key.
-    Unknown {
-        why: String,
-    },
+    Unknown { why: String },
 }
 
 /// The inspection result for one certificate in a file.

@@ -33,16 +33,10 @@ use zeroize::Zeroizing;
 pub enum IssueError {
     /// A directory could not be created or locked. No certificate was written.
     #[error("cannot create or lock directory {path}")]
-    Folder {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Folder { path: Utf8PathBuf, source: io::Error },
     /// One action failed.
     #[error("failed to {action}")]
-    Apply {
-        action: Box<Action>,
-        source: ApplyError,
-    },
+    Apply { action: Box<Action>, source: ApplyError },
 }
 
 /// The result of an issuance run.
@@ -178,7 +172,7 @@ mod tests {
     /// After a crash at any step, a matching pair can be loaded. The next run leaves a matching pair under the final
     /// names, and the run after that does nothing.
     #[test]
-    fn a_crash_at_any_moment_leaves_one_whole_pair() {
+    fn crash_during_renewal_leaves_a_matching_pair() {
         for steps_done in 0..=4 {
             let crashed = crash_after(steps_done, true);
             let identity = load(&crashed).unwrap_or_else(|error| panic!("after {steps_done} steps: {error}"));
@@ -201,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn a_crash_during_the_first_issue_is_mended_too() {
+    fn next_run_repairs_a_crash_during_first_issuance() {
         for steps_done in 0..=4 {
             let crashed = crash_after(steps_done, false);
             assert_eq!(load(&crashed).is_ok(), steps_done >= 3, "{steps_done}");
@@ -212,7 +206,7 @@ mod tests {
 
     /// A renewal runs in the certificate's own directory, whereas boot runs in its parent.
     #[test]
-    fn who_comes_from_above_waits_for_whoever_issues_in_a_folder() {
+    fn issuing_waits_for_a_subdirectory_lock() {
         let Crashed { _guard, folder, authority, wanted, then, .. } = crash_after(0, false);
         let below: Vec<Leaf> =
             wanted.iter().map(|leaf| Leaf { stem: format!("pki/{}", leaf.stem), ..leaf.clone() }).collect();
@@ -229,7 +223,7 @@ mod tests {
 
     /// S13.
     #[test]
-    fn what_was_lent_is_good_until_its_last_quarter() {
+    fn in_memory_certificate_is_due_in_its_last_quarter() {
         let now: Timestamp = "2026-12-24T12:00:00Z".parse().unwrap();
         let days = |days: i64| SignedDuration::from_hours(24 * days);
         let [own, other] = [now - days(1), now + days(1)]

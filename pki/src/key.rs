@@ -184,7 +184,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_key_comes_back_from_its_file() {
+    fn key_round_trips_through_pem() {
         for (key_type, label, name) in [
             (KeyType::Rsa2048, "-----BEGIN RSA PRIVATE KEY-----", "PrivateKey(RSA 2048)"),
             (KeyType::EcdsaP256, "-----BEGIN PRIVATE KEY-----", "PrivateKey(ECDSA P-256)"),
@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn other_keys_are_refused_and_nothing_of_them_is_told() {
+    fn unsupported_key_is_rejected_without_leaking_it() {
         let text = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0IG51bWJlcnM=\n-----END PRIVATE KEY-----\n";
         let error = PrivateKey::from_pem(text.as_bytes()).unwrap_err();
         assert!(matches!(error, KeyError::Rejected(_)), "{error}");
@@ -211,7 +211,7 @@ mod tests {
     proptest! {
         /// S22.
         #[test]
-        fn hostile_der_is_an_error_at_worst(der: Vec<u8>, cut in 0_usize..200, flip in 0_usize..200) {
+        fn malformed_der_never_panics(der: Vec<u8>, cut in 0_usize..200, flip in 0_usize..200) {
             for label in ["RSA PRIVATE KEY", "EC PRIVATE KEY", "PRIVATE KEY"] {
                 let _ = PrivateKey::from_pem(pem::encode(label, &der).as_bytes());
             }

@@ -13,15 +13,9 @@ use zeroize::Zeroizing;
 #[derive(Clone, Copy)]
 pub enum Credential<'a> {
     /// A certificate and key in files, which clients reload when they change.
-    Files {
-        certificate: &'a Utf8Path,
-        key: &'a Utf8Path,
-    },
+    Files { certificate: &'a Utf8Path, key: &'a Utf8Path },
     /// A PEM certificate and key embedded in the kubeconfig.
-    Inline {
-        certificate: &'a str,
-        key: &'a str,
-    },
+    Inline { certificate: &'a str, key: &'a str },
     /// An IAM token from `aws-iam-authenticator`, which must be in the client's `PATH`.
     AwsIam {
         /// The IAM role to assume. Without one, the client's own identity is used.

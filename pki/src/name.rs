@@ -57,10 +57,7 @@ pub struct Name(Vec<(Attribute, String)>);
 pub enum NameError {
     /// Empty, longer than [`LONGEST_VALUE`], or with control characters.
     #[error("invalid {attribute}={value:?}: expected 1 to {LONGEST_VALUE} characters and no control characters")]
-    Value {
-        attribute: String,
-        value: String,
-    },
+    Value { attribute: String, value: String },
     /// The country is not two uppercase letters.
     #[error("invalid C={0:?}: expected a country code of two uppercase letters")]
     Country(String),
@@ -220,13 +217,13 @@ mod tests {
     }
 
     #[test]
-    fn a_name_cannot_be_read_as_another() {
+    fn display_escapes_separators_and_control_characters() {
         let name = Name::new("a, O=e2d:operate\u{1b}[2J\u{202e}");
         assert_eq!(name.to_string(), r"CN=a\, O\=e2d:operate\u{1b}[2J\u{202e}");
     }
 
     #[test]
-    fn what_cannot_be_written_is_refused() {
+    fn unencodable_names_are_rejected() {
         let error = |name: Name| name.to_rcgen().unwrap_err().to_string();
         let long = "x".repeat(65);
         assert!(error(Name::new(&long)).ends_with("expected 1 to 64 characters and no control characters"));

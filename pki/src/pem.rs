@@ -118,7 +118,7 @@ mod tests {
     const CERTIFICATE: &str = "-----BEGIN CERTIFICATE-----\nAwQF\n-----END CERTIFICATE-----\n";
 
     #[test]
-    fn a_section_is_written_as_openssl_writes_it() {
+    fn encoding_matches_openssl_line_layout() {
         let text = encode("CERTIFICATE", &[7; 49]);
         let lines: Vec<&str> = text.lines().collect();
         assert_eq!(lines[0], "-----BEGIN CERTIFICATE-----");
@@ -129,14 +129,14 @@ mod tests {
     }
 
     #[test]
-    fn both_may_stand_in_one_file_among_other_text() {
+    fn key_and_certificates_can_share_a_file_with_other_text() {
         let text = format!("subject=CN = x\r\n{KEY}between\n{CERTIFICATE}{CERTIFICATE}");
         assert_eq!(certificates(text.as_bytes()).unwrap().len(), 2);
         assert_eq!(private_key(text.as_bytes()).unwrap().secret_der(), [0, 1, 2]);
     }
 
     #[test]
-    fn what_cannot_be_used_is_told_apart() {
+    fn each_invalid_input_has_a_specific_error() {
         let key = |text: &str| private_key(text.as_bytes()).unwrap_err();
         assert_eq!(key(""), PemError::NotPem);
         assert_eq!(key("\0\u{1}binary"), PemError::NotPem);
@@ -153,7 +153,7 @@ mod tests {
     proptest! {
         /// S22.
         #[test]
-        fn hostile_text_is_an_error_at_worst(
+        fn malformed_pem_never_panics(
             start in "(-----BEGIN (CERTIFICATE|RSA PRIVATE KEY|X)-----\n)?",
             middle: Vec<u8>,
             end in "(\n-----END (CERTIFICATE|RSA PRIVATE KEY|X)-----\n)?",
@@ -164,7 +164,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_written_is_read(der in proptest::collection::vec(any::<u8>(), 1..300)) {
+        fn encode_then_parse_round_trips(der in proptest::collection::vec(any::<u8>(), 1..300)) {
             prop_assert_eq!(certificates(encode("CERTIFICATE", &der).as_bytes()).unwrap()[0].to_vec(), der.clone());
             let key = encode("EC PRIVATE KEY", &der);
             prop_assert_eq!(private_key(key.as_bytes()).unwrap().secret_der().to_vec(), der);

@@ -37,7 +37,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_widest_reach_counts() {
+    fn widest_permission_determines_exposure() {
         assert_eq!([0o600, 0o400, 0o4700].map(Exposure::of), [Exposure::Owner; 3]);
         assert_eq!([0o640, 0o660, 0o610].map(Exposure::of), [Exposure::Group; 3]);
         assert_eq!([0o644, 0o666, 0o602, 0o604, 0o601].map(Exposure::of), [Exposure::World; 5]);

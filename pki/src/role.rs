@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_role_is_exactly_an_organization() {
+    fn role_requires_an_exact_organization_match() {
         let role = |organizations: &[&str]| {
             let name = organizations
                 .iter()

@@ -49,22 +49,13 @@ pub enum RotateError {
     Read(#[from] ReadError),
     /// The bundle is not PEM with at least one certificate.
     #[error("{path}: {source}")]
-    Pem {
-        path: Utf8PathBuf,
-        source: PemError,
-    },
+    Pem { path: Utf8PathBuf, source: PemError },
     /// A certificate in the bundle is malformed.
     #[error("cannot parse a certificate in {path}")]
-    Certificate {
-        path: Utf8PathBuf,
-        source: CertificateError,
-    },
+    Certificate { path: Utf8PathBuf, source: CertificateError },
     /// A file could not be replaced or removed.
     #[error("cannot write {path}")]
-    Write {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Write { path: Utf8PathBuf, source: io::Error },
 }
 
 /// Applies one rotation step to the CA in `files`. Returns `false` if the step had already been applied.

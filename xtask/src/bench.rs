@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_are_all_and_each_comes_once() {
+    fn all_excludes_t13_and_duplicates_are_dropped() {
         assert_eq!(
             Benchmark::names(&[Benchmark::All, Benchmark::Birth]),
             ["T1", "T2", "T3", "T4", "T5", "T6", "T7", "T8", "T9", "T12"]

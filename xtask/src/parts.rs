@@ -300,7 +300,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_are_found_in_what_programs_print() {
+    fn versions_are_parsed_from_version_output() {
         let printed = [
             ("libprotoc 3.21.12", "3.21.12"),
             ("ip utility, iproute2-6.1.0, libbpf 1.1.2", "6.1.0"),
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn the_table_lines_up() {
+    fn table_columns_are_aligned() {
         let row = |name: &str, version: &str| Installed {
             name: name.into(),
             version: version.into(),

@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_program_prints_is_kept_and_its_failure_told() {
+    fn a_failed_command_yields_its_output_and_status() {
         let (ok, text) = watch(Command::new("sh").args(["-c", "echo one; echo two >&2; exit 3"])).unwrap();
         assert_eq!((ok, text.as_str()), (false, "one\ntwo\n"));
         let error = read(Command::new("sh").args(["-c", "echo why >&2; exit 3"])).unwrap_err().to_string();

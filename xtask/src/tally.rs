@@ -83,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn all_runners_are_added_up() {
+    fn nextest_and_cargo_summaries_are_added_up() {
         let text = "
      Summary [   1.205s] 11/12 tests run: 8 passed (1 slow), 1 failed, 1 timed out, 1 exec failed, 2 skipped
 test result: ok. 3 passed; 0 failed; 0 ignored; 0 measured; 0 filtered out; finished in 0.00s
@@ -94,20 +94,20 @@ test result: FAILED. 0 passed; 2 failed; 0 ignored; 0 measured; 0 filtered out; 
     }
 
     #[test]
-    fn colours_change_nothing() {
+    fn colour_sequences_are_ignored() {
         let text = "\u{1b}[32;1m     Summary\u{1b}[0m [   0.100s] \u{1b}[1m2\u{1b}[0m tests run: \u{1b}[1m2\u{1b}[0m \u{1b}[32;1mpassed\u{1b}[0m, 0 skipped";
         assert_eq!(Tally::of(text), Tally { passed: 2, failed: 0 });
     }
 
     #[test]
-    fn the_last_plain_line_counts() {
+    fn the_last_summary_line_is_used() {
         let text = "seed 7: 1 passed, 0 failed\n198 passed, 2 failed\n";
         assert_eq!(Tally::of_closing_line(text), Some(Tally { passed: 198, failed: 2 }));
         assert_eq!(Tally::of_closing_line("seed 7 failed"), None);
     }
 
     #[test]
-    fn a_runner_that_never_closed_counts_nothing() {
+    fn output_without_a_summary_counts_no_tests() {
         assert_eq!(Tally::of("error: could not compile `e2d`"), Tally::default());
     }
 }

@@ -98,7 +98,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_cache_is_where_the_user_wants_it() {
+    fn cache_dir_prefers_e2d_cache_then_xdg_then_home() {
         let folder = |set: &[(&str, &str)]| {
             cache_folder(|name| set.iter().find(|(key, _)| *key == name).map(|(_, value)| (*value).to_owned()))
         };

@@ -31,10 +31,7 @@ pub enum NetworkError {
     Size(u8),
     /// A command could not be started.
     #[error("cannot run `{command}`; check that iproute2, util-linux and nftables are installed")]
-    Missing {
-        command: String,
-        source: io::Error,
-    },
+    Missing { command: String, source: io::Error },
     /// A command exited with an error.
     #[error("`{command}` failed: {said}")]
     Failed {
@@ -44,8 +41,5 @@ pub enum NetworkError {
     },
     /// A thread could not enter the namespace.
     #[error("cannot enter the network namespace {name}")]
-    Enter {
-        name: String,
-        source: io::Error,
-    },
+    Enter { name: String, source: io::Error },
 }

@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_names_the_command_and_what_it_said() {
+    fn command_error_includes_the_command_line_and_stderr() {
         let error = run(&["sh", "-c", "cat >&2; exit 3"], "no such thing\n").unwrap_err().to_string();
         assert!(error.starts_with("`sh -c cat >&2; exit 3` failed: no such thing"), "{error}");
     }

@@ -164,7 +164,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_machine_drops_only_what_is_cut_towards_it() {
+    fn ruleset_drops_only_cut_inbound_traffic() {
         let cuts = BTreeSet::from([
             Cut { to: 1, from: 2, port: None },
             Cut { to: 1, from: Network::HUB, port: Some(2380) },

@@ -54,10 +54,7 @@ pub enum Cause {
     ContainerdConfigOverridden(String),
     /// A file cannot be read or written.
     #[error("cannot read or update {path}")]
-    File {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    File { path: Utf8PathBuf, source: io::Error },
 }
 
 impl Cause {

@@ -14,10 +14,7 @@ use std::io;
 pub enum FileError {
     /// The file cannot be read.
     #[error("cannot read cluster file {path}")]
-    Read {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Read { path: Utf8PathBuf, source: io::Error },
     /// The file is too large, is not valid YAML, or does not match the schema.
     #[error("cannot parse {path}: {why}")]
     Form {
@@ -27,10 +24,7 @@ pub enum FileError {
     },
     /// The file parses, but has invalid values.
     #[error("{path} has invalid values:{}", list(.problems))]
-    Problems {
-        path: Utf8PathBuf,
-        problems: Vec<Problem>,
-    },
+    Problems { path: Utf8PathBuf, problems: Vec<Problem> },
 }
 
 fn list(problems: &[Problem]) -> String {

@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_last_finished_run_is_blamed() {
+    fn only_the_last_finished_run_is_described() {
         let file = tempfile::NamedTempFile::new().unwrap();
         let describe = |log: &str| {
             fs_err::write(&file, log).unwrap();

@@ -25,7 +25,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_newest_glibc_version_counts() {
+    fn the_newest_required_glibc_version_is_returned() {
         assert_eq!(glibc_minor(b"libc.so.6\0GLIBC_2.2.5\0GLIBC_2.39\0GLIBC_2.4\0"), 39);
         assert_eq!(glibc_minor(b"\x7fELF\0"), 0);
     }

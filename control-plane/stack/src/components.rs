@@ -79,11 +79,7 @@ pub enum Error {
         .missing.join(", "),
         pinned_versions().join(", ")
     )]
-    NotPinned {
-        missing: Vec<&'static str>,
-        version: String,
-        architecture: Architecture,
-    },
+    NotPinned { missing: Vec<&'static str>, version: String, architecture: Architecture },
 }
 
 /// Returns a role's components. Overrides take precedence over pins.

@@ -112,7 +112,7 @@ fn files(folder: &Utf8Path) -> BTreeMap<Utf8PathBuf, Vec<u8>> {
 /// A second boot changes nothing. A file that is deleted, edited or made world-writable is repaired, and no other file
 /// is touched.
 #[tokio::test]
-async fn what_is_so_is_left_alone() {
+async fn boot_is_idempotent_and_repairs_drift() {
     let bench = Bench::new().await;
     assert!(bench.boot().await > 30);
     let first = files(&bench.root());
@@ -137,7 +137,7 @@ async fn what_is_so_is_left_alone() {
 
 /// S19: a private key is readable only by its owner.
 #[tokio::test]
-async fn a_private_key_has_one_reader() {
+async fn private_keys_are_readable_only_by_their_owner() {
     let bench = Bench::new().await;
     bench.boot().await;
     for (path, bytes) in files(&bench.root()) {
@@ -160,7 +160,7 @@ async fn a_private_key_has_one_reader() {
 /// A disk image that was written on another machine lacks the components' users, so boot must correct the owner of each
 /// key.
 #[tokio::test]
-async fn a_key_is_given_to_its_program() {
+async fn boot_corrects_the_owner_of_a_key() {
     let bench = Bench::new().await;
     bench.boot().await;
     let key = bench.root().join("etc/kubernetes/pki/scheduler.key");
@@ -184,7 +184,7 @@ async fn another_clusters_secrets_are_refused() {
 
 /// A copy between secret stores is all or nothing, and overwrites different secrets only on request.
 #[tokio::test]
-async fn secrets_are_copied() {
+async fn copying_secrets_is_all_or_nothing() {
     let (bench, other) = (Bench::new().await, Bench::new().await);
     let [one, two, new] =
         [bench.folder.join("vault"), other.folder.join("vault"), bench.folder.join("new")].map(Folder);

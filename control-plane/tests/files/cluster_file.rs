@@ -20,7 +20,7 @@ fn read(text: &str) -> Result<ClusterFile, String> {
 const GOOD: &str = "clusters:\n- name: prod\n  service_cidr: 10.96.0.0/16\n";
 
 #[test]
-fn a_name_and_a_range_are_enough() {
+fn a_name_and_a_service_cidr_are_enough() {
     let file = read(GOOD).unwrap();
     let cluster = &file.clusters[0];
     assert_eq!(file.name(cluster).as_deref(), Some("prod"));
@@ -31,21 +31,21 @@ fn a_name_and_a_range_are_enough() {
 
 /// Older API servers use a plain name as their issuer, and the tokens that they signed must stay valid.
 #[test]
-fn an_issuer_of_old_is_taken() {
+fn a_legacy_service_account_issuer_is_accepted() {
     let file =
         read(&format!("{GOOD}  service_account_issuers: [kubernetes/serviceaccount, 'https://a.example'] \n")).unwrap();
     assert_eq!(file.clusters[0].service_account_issuers, ["kubernetes/serviceaccount", "https://a.example"]);
 }
 
 #[test]
-fn the_example_is_a_good_one() {
+fn the_documented_example_is_valid() {
     let file = read(include_str!("../../../docs/reference/clusters.yaml")).unwrap();
     assert_eq!(file.endpoint(&file.clusters[1]).unwrap(), "controller.tools.acme-aws-us-east-1-shop-prod.example.com");
 }
 
 /// The Pulumi module took some settings from outside its stack file; the test adds them to the file.
 #[test]
-fn a_file_of_old_says_the_same() {
+fn a_pulumi_stack_file_is_converted() {
     let old = include_str!("data/old.yaml");
     let known = "  k8s-controllers:namespace: co\n  k8s-controllers:purpose: sandbox\n  k8s-controllers:phase: dev\n  \
                  k8s-controllers:public_base_domain: example.com\n";
@@ -137,7 +137,7 @@ fn long_cluster_names_get_distinct_valid_ca_names() {
 
 /// S22: each error names the mistake and the valid values.
 #[test]
-fn mistakes_are_named() {
+fn errors_name_the_mistake_and_the_fix() {
     let cluster = |lines: &str| format!("clusters:\n- name: prod\n  service_cidr: 10.96.0.0/16\n{lines}");
     let cases = [
         (String::new(), "clusters"),

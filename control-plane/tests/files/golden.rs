@@ -17,7 +17,7 @@ async fn secrets(folder: &camino::Utf8Path) -> SharedSecrets {
 }
 
 #[tokio::test]
-async fn a_controllers_files() {
+async fn controller_files_match_the_snapshot() {
     let guard = tempfile::tempdir().unwrap();
     let folder = camino::Utf8Path::from_path(guard.path()).unwrap();
     std::fs::write(folder.join("clusters.yaml"), include_str!("../../../docs/reference/clusters.yaml")).unwrap();

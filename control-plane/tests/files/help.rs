@@ -12,7 +12,7 @@ fn help(command: &mut Command) -> String {
 }
 
 #[test]
-fn every_verb_has_help() {
+fn every_command_has_help() {
     let mut command = Cli::command();
     command.build();
     insta::assert_snapshot!(help(&mut command));

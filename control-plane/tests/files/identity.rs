@@ -59,7 +59,7 @@ fn boot(folder: &Utf8Path, service: SocketAddr) -> Output {
 
 /// Without a machine file, the Node name, zone and address come from `IMDSv2`.
 #[test]
-fn a_machine_asks_aws_who_it_is() {
+fn boot_reads_the_machine_identity_from_imds() {
     let folder = tempfile::tempdir().unwrap();
     let folder = Utf8Path::from_path(folder.path()).unwrap();
     let booted = boot(folder, serve(DOCUMENT));
@@ -81,7 +81,7 @@ fn a_machine_asks_aws_who_it_is() {
 
 /// S22: the error names the invalid document, and nothing is written.
 #[test]
-fn a_document_that_is_no_identity_is_refused() {
+fn an_invalid_identity_document_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let folder = Utf8Path::from_path(folder.path()).unwrap();
     let booted = boot(folder, serve("<html>proxy</html>"));

@@ -7,7 +7,7 @@ use control_plane::local::place::{Place, Setting};
 
 /// S22: a directory with unrelated files is neither used as a state directory nor deleted.
 #[test]
-fn folders_of_others_are_left_alone() {
+fn a_directory_with_unrelated_files_is_left_untouched() {
     let folder = tempfile::tempdir().unwrap();
     let letter = folder.path().join("letter");
     std::fs::write(&letter, "dear").unwrap();

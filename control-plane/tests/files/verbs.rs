@@ -19,7 +19,7 @@ fn control_plane(folder: &Utf8Path, arguments: &str, variables: &[(&str, &str)])
 /// S22: `config check` reports an invalid file through its exit code, and the output of `config show` is a valid
 /// cluster file.
 #[test]
-fn a_cluster_file_is_judged() -> Result<()> {
+fn config_commands_check_and_print_the_cluster_file() -> Result<()> {
     let scratch = Scratch::new("config")?;
     let call = |arguments: &str| control_plane(scratch.path(), arguments, &[]);
     let write = |text: &str| fs_err::write(scratch.path().join("clusters.yaml"), text);
@@ -48,7 +48,7 @@ fn a_cluster_file_is_judged() -> Result<()> {
 
 /// S22: boot names the invalid setting before it writes anything.
 #[test]
-fn what_can_be_no_controller_is_refused() -> Result<()> {
+fn boot_refuses_an_invalid_controller_config() -> Result<()> {
     const CLUSTERS: &str = "clusters: [{name: prod, service_cidr: 10.96.0.0/16, key_type: ecdsa}]";
     const MACHINE: &str = "{node: n1, address: 10.1.2.3, zone: a, region: here}";
     let scratch = Scratch::new("impossible")?;
@@ -93,7 +93,7 @@ fn what_can_be_no_controller_is_refused() -> Result<()> {
 
 /// S19: an admin key never ends up in the IAM kubeconfig, which is meant to be shared.
 #[test]
-fn what_is_for_everybody_gets_a_file_of_its_own() -> Result<()> {
+fn an_iam_kubeconfig_never_contains_an_admin_key() -> Result<()> {
     let scratch = Scratch::new("everybody")?;
     let call = |arguments: &str| control_plane(scratch.path(), arguments, &[]);
     fs_err::write(
@@ -131,7 +131,7 @@ fn what_is_for_everybody_gets_a_file_of_its_own() -> Result<()> {
 
 /// Secrets in Parameter Store are created once, and boot installs them on a controller.
 #[test]
-fn a_controller_has_its_secrets_from_moto() -> Result<()> {
+fn boot_reads_secrets_from_parameter_store_on_moto() -> Result<()> {
     let scratch = Scratch::new("ssm")?;
     let moto = S3Server::moto(&scratch)?;
     let endpoint = moto.endpoint();

@@ -186,7 +186,7 @@ fn surprising_keys_and_merges_are_warned_about() {
 }
 
 #[test]
-fn values_that_only_earlier_releases_accept_still_open() {
+fn values_that_only_earlier_releases_accept_still_parse() {
     let workspace = Workspace::new();
     let fields = "a: !!bool tRue\nb: !!int ' 1'\nc: !!null x\nd: {<<: [~, [{e: 1}]]}\nf: {<<: }\ng: {1: a, '1': a}";
     let path = workspace.write("clusters.yaml", cluster_file(&cluster(fields))).path("clusters.yaml");

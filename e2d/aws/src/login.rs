@@ -32,7 +32,7 @@ mod tests {
 
     /// S19.
     #[test]
-    fn a_login_does_not_tell_its_secret() {
+    fn debug_output_hides_the_secret_key() {
         let login = |secret: &str| Login { key: Some(("AKIA".into(), secret.into())), ..Login::default() };
         assert!(!format!("{:?}", login("hidden")).contains("hidden"));
         assert!(login("hidden") == login("hidden") && login("hidden") != login("other"));

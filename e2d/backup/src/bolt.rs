@@ -50,11 +50,7 @@ pub enum BoltError {
         what: &'static str,
     },
     #[error("page {page}: value of {size_bytes} bytes exceeds the limit of {limit_bytes}")]
-    TooLarge {
-        page: u64,
-        size_bytes: u64,
-        limit_bytes: u64,
-    },
+    TooLarge { page: u64, size_bytes: u64, limit_bytes: u64 },
 }
 
 /// A bbolt file, opened for reading.

@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_verified_archive_is_chosen_and_older_ones_need_no_reason() {
+    fn newest_verified_snapshot_is_selected() {
         let all = contents(vec![listed(2, 10, Some(10)), listed(2, 30, Some(31)), listed(2, 20, Some(25))]);
         assert_eq!(summary(&choose(&all, &WANTED)), (Some((2, 30)), vec![]));
         // The verified revision wins over the manifest's, which a lagging member understates.
@@ -246,7 +246,7 @@ mod tests {
 
     /// S15: a newer snapshot is never skipped silently.
     #[test]
-    fn what_is_newer_and_not_chosen_has_a_reason() {
+    fn every_skipped_newer_snapshot_has_a_reason() {
         let name = |epoch, revision| ArchiveName { epoch: Epoch(epoch), revision: Revision(revision), nonce: Nonce(9) };
         let mut all = contents(vec![listed(2, 10, Some(10)), listed(2, 50, None), listed(3, 5, Some(5))]);
         all.damaged = vec![
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn an_unverified_archive_is_chosen_only_when_asked_for_and_when_there_is_no_other() {
+    fn unverified_snapshot_is_only_an_opt_in_fallback() {
         let prefer = Wanted { trust: Trust::PreferVerified, ..WANTED };
         let none = contents(vec![listed(2, 10, None), listed(2, 20, None)]);
         assert_eq!(summary(&choose(&none, &WANTED)), (None, vec![(20, Why::Unverified), (10, Why::Unverified)]));
@@ -277,7 +277,7 @@ mod tests {
 
     /// S16: a stale writer of an ended epoch cannot affect a restore.
     #[test]
-    fn of_older_epochs_only_the_past_is_taken() {
+    fn fenced_snapshots_of_older_epochs_are_skipped() {
         let all = contents(vec![listed(1, 100, Some(100)), listed(1, 120, Some(120)), listed(2, 5, None)]);
         let wanted = Wanted { bounds: vec![(Epoch(1), Revision(100))], ..WANTED };
         let (chosen, passed_over) = summary(&choose(&all, &wanted));
@@ -298,7 +298,7 @@ mod tests {
     proptest! {
         /// S7: the selection does not depend on the listing order, and every newer snapshot is reported.
         #[test]
-        fn the_choice_depends_on_the_contents_alone(
+        fn selection_is_independent_of_listing_order(
             archives in prop::collection::vec((1_u64..4, 1_i64..50, prop::option::of(0_i64..5)), 0..12),
             seed in any::<prop::sample::Index>(),
             base in prop::option::of((1_u64..3, 1_i64..50)),

@@ -51,11 +51,7 @@ pub enum DatabaseError {
     },
     /// The requested revision is compacted or in the future.
     #[error("revision {asked} is outside the database's range of {oldest} to {newest}")]
-    NotHeld {
-        asked: Revision,
-        oldest: Revision,
-        newest: Revision,
-    },
+    NotHeld { asked: Revision, oldest: Revision, newest: Revision },
 }
 
 /// etcd's database, opened for reading.

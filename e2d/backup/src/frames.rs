@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_around_whole_frames_come_back() {
+    fn round_trips_at_frame_boundaries() {
         for length in [0, 1, FRAME_BYTES - 1, FRAME_BYTES, FRAME_BYTES + 1, 2 * FRAME_BYTES, 3 * FRAME_BYTES + 5] {
             let sealed = seal(&pattern(length));
             let frames = length.div_ceil(FRAME_BYTES).max(1);
@@ -171,7 +171,7 @@ mod tests {
 
     /// S15 S22: covers a wrong key, reordered, dropped and duplicated frames, truncation and trailing bytes.
     #[test]
-    fn what_was_moved_cut_or_added_does_not_open() {
+    fn tampered_frame_sequence_fails_to_decrypt() {
         let sealed = seal(&pattern(3 * FRAME_BYTES));
         let frame = |n: usize| &sealed[n * SEALED_BYTES..(n + 1) * SEALED_BYTES];
         assert!(open(&sealed, 8).is_err());
@@ -191,7 +191,7 @@ mod tests {
     proptest! {
         /// S15 S22
         #[test]
-        fn a_flipped_bit_does_not_open(at in 0..2 * FRAME_BYTES + 100, bit in 0..8) {
+        fn flipped_bit_fails_to_decrypt(at in 0..2 * FRAME_BYTES + 100, bit in 0..8) {
             let mut sealed = seal(&pattern(2 * FRAME_BYTES + 100));
             sealed[at] ^= 1_u8 << bit;
             prop_assert!(open(&sealed, 7).is_err());

@@ -104,19 +104,12 @@ impl fmt::Display for KeyPlace {
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     #[error("cannot read or write {place}")]
-    Store {
-        place: KeyPlace,
-        source: StoreError,
-    },
+    Store { place: KeyPlace, source: StoreError },
     /// The backup is encrypted, but its data key does not exist.
     #[error("{place} is missing from the backup store")]
-    Missing {
-        place: KeyPlace,
-    },
+    Missing { place: KeyPlace },
     #[error("cannot parse {place}")]
-    Malformed {
-        place: KeyPlace,
-    },
+    Malformed { place: KeyPlace },
     /// No configured master key has the required ID.
     #[error("{place} is encrypted with master key {master}, which is not configured")]
     Unknown {

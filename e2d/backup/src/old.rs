@@ -59,18 +59,12 @@ pub enum OldError {
     Changed,
     /// The size differs from the one in the encryption header.
     #[error("backup is corrupt or truncated: found {found_bytes} bytes, expected {claimed_bytes}")]
-    Size {
-        claimed_bytes: u64,
-        found_bytes: u64,
-    },
+    Size { claimed_bytes: u64, found_bytes: u64 },
     #[error("backup does not contain a complete etcd database")]
     Database(#[source] DatabaseError),
     /// A local I/O error, which does not indicate a corrupt backup.
     #[error("cannot extract the database into {folder}")]
-    Scratch {
-        folder: Utf8PathBuf,
-        source: io::Error,
-    },
+    Scratch { folder: Utf8PathBuf, source: io::Error },
     #[error("the cryptographic library failed to decrypt the backup")]
     Library,
 }

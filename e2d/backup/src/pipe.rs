@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn bytes_come_out_as_they_went_in_both_ways() {
+    async fn bytes_round_trip_in_both_directions() {
         let bytes = pattern(5 * CHUNK_BYTES + 17);
         let (mut writer, mut reader) = out_of_thread();
         let given = bytes.clone();
@@ -187,7 +187,7 @@ mod tests {
 
     /// This is what keeps a truncated upload from looking complete.
     #[tokio::test]
-    async fn a_dropped_writer_is_an_error_and_no_end() {
+    async fn dropped_writer_causes_an_error_not_eof() {
         let (mut writer, mut reader) = out_of_thread();
         let thread = spawn_blocking(move || writer.write_all(b"half").and_then(|()| writer.flush()));
         let mut seen = Vec::new();
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_failing_source_is_told_apart_from_a_stopped_reader() {
+    async fn source_failure_is_distinguished_from_a_closed_reader() {
         let (writer, mut reader) = into_thread();
         let thread = spawn_blocking(move || reader.read_to_end(&mut Vec::new()).is_err());
         let mut source = AsyncReadExt::chain(b"half".as_slice(), failing());

@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_its_own_thread_gives_way() {
+    fn only_the_worker_thread_is_reniced() {
         let nice = || rustix::process::getpriority_process(None).unwrap();
         let before = nice();
         assert_eq!(politely(nice), before.max(NICE));

@@ -33,7 +33,7 @@ mod tests {
 
     /// Covers the `link` fallback too. A network file system's retry after a lost reply must not look like a conflict.
     #[test]
-    fn a_name_is_given_once_and_that_may_be_repeated() {
+    fn rename_never_overwrites_and_tolerates_a_retry() {
         type Rename = fn(&OwnedFd, &str, &OwnedFd, &str) -> rustix::io::Result<()>;
         let both: [Rename; 2] = [rename_new, link_new];
         for rename in both {

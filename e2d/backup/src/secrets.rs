@@ -36,10 +36,7 @@ pub enum SecretsError {
     #[error("cannot read or write the secrets backup")]
     Store(#[from] StoreError),
     #[error("{object} is corrupt")]
-    Damaged {
-        object: String,
-        source: io::Error,
-    },
+    Damaged { object: String, source: io::Error },
 }
 
 impl SecretsError {
@@ -158,7 +155,7 @@ mod tests {
 
     /// S19: the newest backup is returned, only with its master key, and only if it is unmodified.
     #[tokio::test]
-    async fn secrets_come_back_under_their_master_key_alone() {
+    async fn secrets_round_trip_only_with_their_master_key() {
         let (store, now) = (MemoryStore::new(), Timestamp::UNIX_EPOCH);
         assert!(newest(&store, &keys(1)).await.unwrap().is_none());
         let later = now + jiff::SignedDuration::from_secs(1);

@@ -105,7 +105,7 @@ impl Folder {
 }
 
 #[tokio::test]
-async fn an_archive_comes_back_as_the_snapshot_it_was() {
+async fn snapshot_round_trips_through_the_store() {
     let (store, folder) = (MemoryStore::new(), Folder::new());
     let written = write(&store).await;
     for (form, name, expected) in
@@ -124,7 +124,7 @@ async fn an_archive_comes_back_as_the_snapshot_it_was() {
 
 /// S16: all of a writer's objects are under its own epoch's prefix.
 #[tokio::test]
-async fn a_writer_of_an_epoch_writes_nowhere_else() {
+async fn snapshot_objects_stay_under_their_epoch_prefix() {
     let store = MemoryStore::new();
     let written =
         archive::write(&store, &Keys::default(), &statement(7, 14, 1), FORM, Compression::default(), &mut &*snapshot())
@@ -135,7 +135,7 @@ async fn a_writer_of_an_epoch_writes_nowhere_else() {
 }
 
 #[tokio::test]
-async fn the_manifest_says_what_was_stored() {
+async fn manifest_matches_the_stored_data() {
     let store = MemoryStore::new();
     let written = write(&store).await;
     let bytes = object(&store, &written.name().key(Part::Manifest)).await;
@@ -154,7 +154,7 @@ async fn the_manifest_says_what_was_stored() {
 
 /// S15: the verification result is stored, with the exact revision.
 #[tokio::test]
-async fn a_check_finds_what_the_database_holds() {
+async fn verification_records_the_exact_revision_and_key_count() {
     let store = MemoryStore::new();
     let written =
         archive::write(&store, &Keys::default(), &statement(1, 10, 1), FORM, Compression::default(), &mut &*snapshot())
@@ -172,7 +172,7 @@ async fn a_check_finds_what_the_database_holds() {
 }
 
 #[tokio::test]
-async fn a_database_below_its_claimed_revision_is_damaged() {
+async fn database_below_the_manifest_revision_is_damaged() {
     let store = MemoryStore::new();
     let written =
         archive::write(&store, &Keys::default(), &statement(1, 15, 1), FORM, Compression::default(), &mut &*snapshot())
@@ -185,7 +185,7 @@ async fn a_database_below_its_claimed_revision_is_damaged() {
 
 /// The checksums match but the pages are corrupt, which only the page scan detects.
 #[tokio::test]
-async fn a_database_that_was_damaged_before_it_was_archived_is_found() {
+async fn verification_detects_corruption_that_predates_the_upload() {
     let store = MemoryStore::new();
     let mut bytes = snapshot();
     bytes.truncate(bytes.len() - 32);
@@ -204,7 +204,7 @@ type Case<'a> = (&'a [u8], fn(&EncodeError) -> bool);
 
 /// S22: an invalid snapshot stream is rejected, and nothing is left in the store.
 #[tokio::test]
-async fn a_bad_snapshot_leaves_nothing() {
+async fn invalid_snapshot_stream_leaves_no_objects() {
     let store = MemoryStore::new();
     let good = snapshot();
     let mut flipped = good.clone();
@@ -242,7 +242,7 @@ impl AsyncRead for Broken<'_> {
 
 /// A stream error is never treated as EOF, even after the last byte.
 #[tokio::test]
-async fn a_snapshot_that_breaks_leaves_nothing() {
+async fn interrupted_snapshot_stream_leaves_no_objects() {
     let store = MemoryStore::new();
     let (good, encrypts) = (snapshot(), Keys::new(vec![Arc::new(FileKey::new(&[1; 32]))]));
     for (length, with) in
@@ -259,7 +259,7 @@ async fn a_snapshot_that_breaks_leaves_nothing() {
 
 /// S15: a snapshot does not exist until its manifest does.
 #[tokio::test]
-async fn without_its_manifest_an_archive_does_not_exist() {
+async fn snapshot_without_a_manifest_is_incomplete() {
     let store = MemoryStore::new();
     for (fault, disposition) in [(Fault::Down, Disposition::Retry), (Fault::Denied, Disposition::Wait)] {
         store.fail_on(".manifest", fault, usize::MAX);
@@ -274,7 +274,7 @@ async fn without_its_manifest_an_archive_does_not_exist() {
 }
 
 #[tokio::test]
-async fn a_store_that_fails_while_the_data_is_written_is_named_as_the_reason() {
+async fn store_failure_during_upload_is_reported_as_the_cause() {
     for fault in [Fault::Down, Fault::Denied, Fault::Full, Fault::LostReply { written: true }] {
         let store = MemoryStore::new();
         store.fail_on(".zst", fault, usize::MAX);
@@ -299,7 +299,7 @@ impl AsyncRead for Stalled<'_> {
 
 /// A stalled snapshot keeps a transaction open in etcd, so a store failure must abort it promptly.
 #[tokio::test]
-async fn a_store_that_fails_does_not_wait_for_a_snapshot_that_stalls() {
+async fn store_failure_aborts_a_stalled_snapshot_stream() {
     let store = FolderStore::new("/nonexistent/share", Base::MustExist);
     for length in [0, 100_000] {
         let bytes = snapshot();
@@ -313,7 +313,7 @@ async fn a_store_that_fails_does_not_wait_for_a_snapshot_that_stalls() {
 
 /// An encoder error must also abort a stalled stream promptly.
 #[tokio::test]
-async fn a_snapshot_that_is_none_is_not_waited_for() {
+async fn invalid_data_aborts_a_stalled_snapshot_stream() {
     let (store, zeros) = (MemoryStore::new(), vec![0; 1 << 20]);
     let (mut source, statement) = (Stalled(&zeros), statement(1, 14, 1));
     let none = Keys::default();
@@ -323,7 +323,7 @@ async fn a_snapshot_that_is_none_is_not_waited_for() {
 }
 
 #[tokio::test]
-async fn a_manifest_whose_reply_was_lost_is_looked_at() {
+async fn manifest_write_recovers_from_a_lost_reply() {
     for (written, times) in [(true, 1), (false, 1), (false, 3)] {
         let store = MemoryStore::new();
         store.fail_on(".manifest", Fault::LostReply { written }, times);
@@ -338,7 +338,7 @@ async fn a_manifest_whose_reply_was_lost_is_looked_at() {
 
 /// Reusing a nonce is a bug, but must not destroy the first snapshot.
 #[tokio::test]
-async fn a_second_archive_of_the_same_name_changes_nothing() {
+async fn duplicate_snapshot_name_conflicts_and_keeps_the_first() {
     let store = MemoryStore::new();
     let written = write(&store).await;
     let error = try_write(&store, &snapshot(), 1).await.unwrap_err();
@@ -347,7 +347,7 @@ async fn a_second_archive_of_the_same_name_changes_nothing() {
 }
 
 #[tokio::test]
-async fn a_download_that_breaks_goes_on_where_it_broke() {
+async fn interrupted_download_resumes_at_its_offset() {
     let (store, folder) = (MemoryStore::new(), Folder::new());
     let written = write(&store).await;
     store.fail(Fault::CutDownload { after_bytes: 100 }, usize::MAX);
@@ -369,7 +369,7 @@ async fn a_download_that_breaks_goes_on_where_it_broke() {
 
 /// S15 S2: a failure to read a snapshot is not evidence that it is corrupt.
 #[tokio::test]
-async fn a_check_that_cannot_look_records_nothing() {
+async fn verification_stores_no_result_after_an_io_error() {
     let store = MemoryStore::new();
     let written = write(&store).await;
     for fault in [Fault::Down, Fault::Denied, Fault::CutDownload { after_bytes: 0 }] {
@@ -389,7 +389,7 @@ async fn a_check_that_cannot_look_records_nothing() {
 }
 
 #[tokio::test]
-async fn a_record_whose_reply_was_lost_is_written_once() {
+async fn verification_result_write_recovers_from_a_lost_reply() {
     for written in [true, false] {
         let store = MemoryStore::new();
         let archive = write(&store).await;
@@ -401,7 +401,7 @@ async fn a_record_whose_reply_was_lost_is_written_once() {
 
 /// S22: a malicious manifest cannot fill the disk.
 #[tokio::test]
-async fn a_database_that_cannot_fit_is_not_begun() {
+async fn fetch_fails_early_if_the_database_cannot_fit() {
     let (store, folder) = (MemoryStore::new(), Folder::new());
     let mut written = write(&store).await;
     written.manifest.plain.size_bytes = 1 << 60;
@@ -412,7 +412,7 @@ async fn a_database_that_cannot_fit_is_not_begun() {
 }
 
 #[tokio::test]
-async fn damaged_data_is_refused_recorded_and_leaves_no_file() {
+async fn corrupt_data_fails_fetch_and_is_marked_damaged() {
     let (store, folder) = (MemoryStore::new(), Folder::new());
     let written = write(&store).await;
     let key = written.name().key(Part::Data);
@@ -438,7 +438,7 @@ async fn damaged_data_is_refused_recorded_and_leaves_no_file() {
 
 /// S2: empty, Go e2d, damaged, unreadable and incomplete contents are all distinguished.
 #[tokio::test]
-async fn the_catalogue_tells_everything_apart() {
+async fn catalogue_classifies_every_kind_of_object() {
     let store = MemoryStore::new();
     assert_eq!(contents(&store).await, Contents::default());
     let key = |text: &str| Key::new(text).unwrap();
@@ -516,7 +516,7 @@ async fn the_catalogue_tells_everything_apart() {
 
 /// S2: a store failure never results in a partial catalogue.
 #[tokio::test]
-async fn a_catalogue_that_cannot_be_read_whole_is_an_error() {
+async fn store_failure_fails_the_catalogue_read() {
     let memory = MemoryStore::new();
     let archive = write(&memory).await;
     check(&memory, &archive).await.unwrap();
@@ -619,7 +619,7 @@ impl Store for OddStore {
 
 /// Listings are not atomic, so a data object written during one must not be reported as missing.
 #[tokio::test]
-async fn an_archive_that_was_written_during_the_list_is_whole() {
+async fn snapshot_written_during_a_listing_is_not_damaged() {
     let memory = MemoryStore::new();
     let written = write(&memory).await;
     let store: Arc<dyn Store> = Arc::new(OddStore(memory, Odd::Overtaken));
@@ -629,7 +629,7 @@ async fn an_archive_that_was_written_during_the_list_is_whole() {
 
 /// S22: broken pagination cannot cause an endless loop or unbounded memory use.
 #[tokio::test]
-async fn a_list_that_never_ends_is_malformed() {
+async fn endless_pagination_is_reported_as_malformed() {
     let (empty, full) = (MemoryStore::new(), MemoryStore::new());
     write(&full).await;
     for memory in [empty, full] {
@@ -641,7 +641,7 @@ async fn a_list_that_never_ends_is_malformed() {
 
 /// Writes, verifies, selects and fetches a snapshot on a real file system.
 #[tokio::test]
-async fn a_folder_does_as_well_as_memory() {
+async fn snapshot_round_trips_through_a_directory_store() {
     let (folder, out) = (Folder::new(), Folder::new());
     let store: Arc<dyn Store> = Arc::new(FolderStore::new(folder.path.clone(), Base::MustExist));
     let compression = Compression { level: 3, window_log: Some(22), ..Compression::default() };
@@ -660,7 +660,7 @@ async fn a_folder_does_as_well_as_memory() {
 
 /// A result copied from another snapshot, or in an unknown format, leaves the snapshot unverified.
 #[tokio::test]
-async fn a_check_of_other_bytes_counts_for_nothing() {
+async fn mismatched_verification_result_is_ignored() {
     let store = MemoryStore::new();
     let (one, other) = (write(&store).await, try_write(&store, &snapshot(), 2).await.unwrap());
     check(&store, &one).await.unwrap();
@@ -674,7 +674,7 @@ async fn a_check_of_other_bytes_counts_for_nothing() {
 }
 
 #[tokio::test]
-async fn the_lineage_object_is_swapped_and_never_guessed() {
+async fn lineage_object_uses_compare_and_swap_and_reports_errors() {
     use e2d_backup::lineage;
     let store = MemoryStore::new();
     assert_eq!(lineage::read(&store).await.unwrap(), None);

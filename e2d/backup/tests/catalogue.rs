@@ -106,7 +106,7 @@ async fn contents(memory: &MemoryStore) -> Contents {
 /// S2 S15: an unreadable verification result affects no other snapshot, and is reported as the reason for skipping its
 /// own.
 #[tokio::test]
-async fn a_record_that_cannot_be_read_counts_for_nothing_and_hides_nothing() {
+async fn unreadable_verification_result_affects_only_its_snapshot() {
     for (fault, why) in [(Fault::Denied, "access denied"), (Fault::Spoilt, "Input/output error")] {
         let memory = MemoryStore::new();
         let (older, newer) = (verified(&memory, 10), verified(&memory, 20));
@@ -125,7 +125,7 @@ async fn a_record_that_cannot_be_read_counts_for_nothing_and_hides_nothing() {
 
 /// S15: a failed restore drill overrides later verifications, until another drill succeeds.
 #[tokio::test]
-async fn what_failed_a_drill_is_not_verified() {
+async fn failed_drill_makes_a_snapshot_unverified() {
     let memory = MemoryStore::new();
     let (older, newer) = (verified(&memory, 10), verified(&memory, 20));
     let drilled = async |archive: &Archive, result| {
@@ -145,7 +145,7 @@ async fn what_failed_a_drill_is_not_verified() {
 
 /// S2: a snapshot that this user cannot read still counts as an existing backup.
 #[tokio::test]
-async fn an_archive_whose_manifest_cannot_be_read_is_there_all_the_same() {
+async fn snapshot_with_an_unreadable_manifest_is_still_listed() {
     let memory = MemoryStore::new();
     let (older, newer) = (verified(&memory, 10), verified(&memory, 20));
     memory.fail_on(newer.name().key(Part::Manifest).as_str(), Fault::Denied, usize::MAX);
@@ -242,7 +242,7 @@ impl Looker {
 
 /// A manifest is read once, and a verification result again only after it is replaced.
 #[tokio::test]
-async fn a_look_reads_what_is_new_and_nothing_twice() {
+async fn poll_reads_only_new_or_changed_objects() {
     let mut looker = Looker::new(100);
     let archives: Vec<Archive> = (1..=20).map(|revision| verified(&looker.memory, revision)).collect();
     let (first, read) = looker.look().await;
@@ -291,7 +291,7 @@ fn check_of(archive: &Archive) -> Key {
 
 /// A failed read is not cached, either as missing or as unchanged.
 #[tokio::test]
-async fn what_could_not_be_read_is_read_by_the_next_look() {
+async fn failed_read_is_retried_on_the_next_poll() {
     let mut looker = Looker::new(100);
     let archives: Vec<Archive> = (1..=3).map(|revision| verified(&looker.memory, revision)).collect();
     looker.memory.fail_on(check_of(&archives[1]).as_str(), Fault::Denied, 2);
@@ -311,7 +311,7 @@ async fn what_could_not_be_read_is_read_by_the_next_look() {
 
 /// S2 S22: above the reader's limit, the newest snapshots are listed and the rest are counted.
 #[tokio::test]
-async fn of_too_many_archives_the_newest_are_seen() {
+async fn reader_over_its_limit_keeps_the_newest_snapshots() {
     let mut looker = Looker::new(3);
     for revision in 1..=5 {
         verified(&looker.memory, revision);
@@ -331,7 +331,7 @@ async fn of_too_many_archives_the_newest_are_seen() {
 
 /// Finds an epoch's newest snapshot, verified or not. Unusable snapshots are skipped, and other epochs are not read.
 #[tokio::test]
-async fn the_newest_of_an_epoch_is_found_by_reading_little() {
+async fn newest_snapshot_of_an_epoch_needs_few_reads() {
     let (memory, read) = (MemoryStore::new(), Arc::default());
     let store = Counting(memory.clone(), Arc::clone(&read), Mutex::default());
     let newest = async |epoch| {
@@ -368,7 +368,7 @@ fn segment(store: &MemoryStore, cluster: u64, (follows, last): (i64, i64)) -> Ke
 
 /// S3: each poll computes the reachable revision from delta names alone. Another cluster's deltas never fill a gap.
 #[tokio::test]
-async fn segments_lead_on_from_the_newest_archive() {
+async fn deltas_extend_the_newest_verified_snapshot() {
     let store = MemoryStore::new();
     let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
     let reaches = |contents: &Contents| -> Vec<i64> {
@@ -392,7 +392,7 @@ async fn segments_lead_on_from_the_newest_archive() {
 
 /// S3 T4: deleted deltas are noticed within a minute, and no longer count as reachable.
 #[tokio::test(start_paused = true)]
-async fn segments_that_are_gone_are_missed() {
+async fn deleted_deltas_are_detected_by_a_rescan() {
     let store = MemoryStore::new();
     let mut reader = Reader::new(Arc::new(store.clone()), Keys::default(), 100);
     verified(&store, 10);
@@ -451,7 +451,7 @@ fn lineage() -> Lineage {
 /// S14: pruning deletes expired backups and their keys. It keeps what a restore needs, other lineages' backups, and
 /// objects with no known owner. After a crash at any object, the next run finishes the job.
 #[tokio::test]
-async fn only_what_is_ours_and_over_is_deleted() {
+async fn pruning_deletes_only_this_lineages_expired_backups() {
     let store = MemoryStore::new();
     // Two snapshots from two years ago, and the three newest.
     let old = [10, 11].map(|revision| aged(&store, LINEAGE, revision, 2 * 365 * 24 + revision));

@@ -63,7 +63,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 96, ..ProptestConfig::default() })]
 
     #[test]
-    fn what_goes_in_comes_out(database in some_database(), level in 1_i32..10, window in prop::option::of(20_u8..=25), step in 1_usize..70_000) {
+    fn encode_and_decode_round_trip(database in some_database(), level in 1_i32..10, window in prop::option::of(20_u8..=25), step in 1_usize..70_000) {
         let compression = Compression { codec: Codec::Zstd, level, window_log: window };
         let snapshot = with_digest(&database);
         for (form, bytes) in [(SnapshotForm::WithDigest, &snapshot), (SnapshotForm::Bare, &database)] {
@@ -79,7 +79,7 @@ proptest! {
 
     /// S22 S15: any flipped bit is reported as a checksum mismatch.
     #[test]
-    fn a_flipped_bit_in_the_data_is_refused_by_its_digest(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
+    fn flipped_data_bit_fails_the_stored_checksum(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
         let (manifest, mut stored) = packed(&database, Compression::default());
         let at = at.index(stored.len());
         stored[at] ^= 1 << bit;
@@ -90,7 +90,7 @@ proptest! {
     /// If the stored checksum is forged too, zstd's format checks, the frame checksum or the database checksum detect
     /// the flip, unless it does not change the output.
     #[test]
-    fn a_flipped_bit_is_found_behind_a_fitting_digest_too(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
+    fn flipped_bit_is_detected_despite_a_forged_checksum(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
         let (mut manifest, mut stored) = packed(&database, Compression::default());
         let at = at.index(stored.len());
         stored[at] ^= 1 << bit;
@@ -102,7 +102,7 @@ proptest! {
     }
 
     #[test]
-    fn cut_or_longer_data_is_refused_by_its_size(database in some_database(), at in any::<prop::sample::Index>(), more in 1_usize..9) {
+    fn truncated_or_extended_data_fails_the_size_check(database in some_database(), at in any::<prop::sample::Index>(), more in 1_usize..9) {
         let (manifest, mut stored) = packed(&database, Compression::default());
         let cut = &stored[..at.index(stored.len())];
         let error = unpacked(cut, &manifest).unwrap_err();
@@ -114,7 +114,7 @@ proptest! {
     }
 
     #[test]
-    fn a_damaged_snapshot_is_not_archived(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
+    fn encode_rejects_a_corrupt_snapshot_stream(database in some_database(), at in any::<prop::sample::Index>(), bit in 0_u8..8) {
         let mut snapshot = with_digest(&database);
         let at = at.index(snapshot.len());
         snapshot[at] ^= 1 << bit;
@@ -136,14 +136,14 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_texts_are_no_manifests(text in ".{0,400}") {
+    fn arbitrary_text_is_not_a_valid_manifest(text in ".{0,400}") {
         prop_assert!(Manifest::decode(text.as_bytes()).is_err());
     }
 }
 
 /// Flipping any bit of a manifest either makes it invalid or changes the snapshot's ID.
 #[test]
-fn a_flipped_bit_in_the_manifest_never_keeps_the_archives_name() {
+fn flipped_manifest_bit_changes_the_snapshot_id() {
     let original = Manifest::decode(GOLDEN).unwrap();
     for bit in 0..GOLDEN.len() * 8 {
         let mut bytes = GOLDEN.to_vec();
@@ -156,7 +156,7 @@ fn a_flipped_bit_in_the_manifest_never_keeps_the_archives_name() {
 
 /// The golden file is format 1 as released. Its bytes, ID and object key must never change.
 #[test]
-fn the_first_manifest_is_still_read_and_written() {
+fn manifest_v1_format_is_stable() {
     let Archive { id, manifest } = Manifest::decode(GOLDEN).unwrap();
     assert_eq!(String::from_utf8(manifest.encode()).unwrap(), String::from_utf8(GOLDEN.to_vec()).unwrap());
     assert_eq!(id, ArchiveId("05acd0bd7aa81bc1797865526ad17d456300a03daf9ea3c1a3b8bec4c79f6b83".parse().unwrap()));
@@ -167,7 +167,7 @@ fn the_first_manifest_is_still_read_and_written() {
 }
 
 #[test]
-fn the_first_wrapped_key_is_still_read() {
+fn wrapped_key_v1_format_is_stable() {
     let bytes = include_bytes!("data/golden/key-v1.json");
     let key: WrappedKey = serde_json::from_slice(bytes).unwrap();
     assert_eq!((key.format, key.master_key_id.as_str()), (1, "backup-2026"));
@@ -175,7 +175,7 @@ fn the_first_wrapped_key_is_still_read() {
 }
 
 #[test]
-fn the_first_checks_are_still_read_and_written() {
+fn verification_result_v1_format_is_stable() {
     for (bytes, sound) in [
         (include_bytes!("data/golden/check-v1-sound.json").as_slice(), true),
         (include_bytes!("data/golden/check-v1-damaged.json").as_slice(), false),
@@ -195,7 +195,7 @@ fn edited(from: &str, to: &str) -> Result<Archive, ManifestError> {
 }
 
 #[test]
-fn what_a_newer_version_adds_is_ignored_but_covered_by_the_name() {
+fn unknown_manifest_fields_are_ignored_but_change_the_id() {
     let more = edited("\"format\": 1,", "\"format\": 1, \"shade\": {\"of\": [\"grey\", 50]},").unwrap();
     let golden = Manifest::decode(GOLDEN).unwrap();
     assert_eq!(more.manifest, golden.manifest);
@@ -203,13 +203,13 @@ fn what_a_newer_version_adds_is_ignored_but_covered_by_the_name() {
 }
 
 #[test]
-fn another_format_is_refused_before_anything_else_is_read() {
+fn unknown_format_is_rejected_before_other_fields() {
     assert_eq!(edited("\"format\": 1", "\"format\": 2").unwrap_err(), ManifestError::UnknownFormat(2));
     assert_eq!(Manifest::decode(br#"{"format": 7, "epoch": "seven"}"#).unwrap_err(), ManifestError::UnknownFormat(7));
 }
 
 #[test]
-fn manifests_that_break_a_rule_are_refused() {
+fn invalid_manifests_are_rejected() {
     let inconsistent = [
         ("\"epoch\": 3", "\"epoch\": 0"),
         ("\"revision\": 1000000014", "\"revision\": 0"),
@@ -242,7 +242,7 @@ fn manifests_that_break_a_rule_are_refused() {
 }
 
 #[test]
-fn an_encrypted_archive_is_refused_without_its_key() {
+fn decoding_an_encrypted_snapshot_requires_its_key() {
     let encryption = format!(
         "\"encryption\": {{\"scheme\": \"aes-256-gcm-stream\", \"frame_bytes\": 65536, \"data_key_id\": \"{}\"}}",
         Digest([1; 32])
@@ -278,7 +278,7 @@ fn lying(stored: &[u8], plain_bytes: u64) -> Manifest {
 
 /// S22: highly compressed data cannot expand beyond the size in the manifest.
 #[test]
-fn a_bomb_is_stopped_at_the_manifests_size() {
+fn decompression_bomb_stops_at_the_manifest_size() {
     let stored = zstd::encode_all(io::repeat(0).take(200 << 20), 1).unwrap();
     assert!(stored.len() < 100_000);
     let mut written = Counter::default();
@@ -288,7 +288,7 @@ fn a_bomb_is_stopped_at_the_manifests_size() {
 }
 
 #[test]
-fn a_window_that_takes_too_much_memory_is_refused() {
+fn oversized_zstd_window_is_rejected() {
     let mut encoder = zstd::Encoder::new(Vec::new(), 1).unwrap();
     encoder.window_log(27).unwrap();
     io::copy(&mut io::repeat(1).take(1 << 20), &mut encoder).unwrap();
@@ -298,7 +298,7 @@ fn a_window_that_takes_too_much_memory_is_refused() {
 }
 
 #[test]
-fn whatever_follows_the_frame_is_refused() {
+fn data_after_the_zstd_frame_is_rejected() {
     let (mut manifest, stored) = packed(&database(vec![1; 5000]), Compression::default());
     for tail in [b"x".to_vec(), stored.clone(), vec![0; 100_000]] {
         let longer = [stored.clone(), tail].concat();
@@ -309,7 +309,7 @@ fn whatever_follows_the_frame_is_refused() {
 }
 
 #[test]
-fn a_database_that_is_not_the_manifests_is_refused_by_its_digest() {
+fn database_checksum_and_size_must_match_the_manifest() {
     let (good, stored) = packed(&database(vec![1; 5000]), Compression::default());
     let mut manifest = good.clone();
     manifest.plain.sha256 = Digest([9; 32]);
@@ -321,7 +321,7 @@ fn a_database_that_is_not_the_manifests_is_refused_by_its_digest() {
 
 /// A store or disk failure does not mean that the snapshot is corrupt.
 #[test]
-fn trouble_with_either_side_is_no_damage() {
+fn io_errors_are_not_classified_as_corruption() {
     struct Failing;
     impl Read for Failing {
         fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {

@@ -150,7 +150,7 @@ impl Shelf {
 /// deltas. A corrupt snapshot loses no data once it is verified again, because the previous one and its deltas reach
 /// the same revision.
 #[tokio::test]
-async fn a_changed_byte_never_restores_anything_else() {
+async fn corrupt_object_never_restores_wrong_data() {
     let shelf = Shelf::new().await;
     let end = shelf.end();
     assert_eq!(shelf.restore().await.unwrap(), end);
@@ -185,7 +185,7 @@ async fn a_changed_byte_never_restores_anything_else() {
 /// S15: a verification result with a lower revision than the manifest's is ignored, so the deltas after the snapshot
 /// still apply.
 #[tokio::test]
-async fn a_check_that_cannot_be_true_counts_for_nothing() {
+async fn impossible_verification_result_is_ignored() {
     let shelf = Shelf::new().await;
     // Simulate pruning of the older snapshot and its delta.
     let [older, newer] = &shelf.archives[..] else { unreachable!() };

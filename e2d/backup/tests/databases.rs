@@ -59,7 +59,7 @@ fn latest(database: &mut Database<Cursor<Vec<u8>>>, at: Option<Revision>) -> BTr
 }
 
 #[test]
-fn every_key_is_as_etcd_answered() {
+fn parsed_keys_match_etcds_responses() {
     for (folder, file) in [
         ("old-plain", "etcd.snapshot.1795339717"),
         ("old-etcdctl", "snap.db"),
@@ -81,7 +81,7 @@ fn facts_of(folder: &str) -> (Facts, serde_json::Value) {
 }
 
 #[test]
-fn everything_else_is_as_etcd_answered() {
+fn parsed_members_leases_and_metadata_match_etcds_responses() {
     for folder in ["etcd-3.4", "etcd-3.6"] {
         let (facts, expected) = facts_of(folder);
         assert_eq!(facts.compact_revision.0, expected["compact_revision"].as_i64().unwrap());
@@ -105,7 +105,7 @@ fn everything_else_is_as_etcd_answered() {
 }
 
 #[test]
-fn what_only_one_version_stores_is_told_from_what_is_missing() {
+fn version_specific_fields_are_read_only_where_stored() {
     let (old, expected) = facts_of("etcd-3.4");
     assert_eq!((old.raft_term, old.storage_version, old.voters), (None, None, vec![]));
     assert_eq!(old.cluster_version.as_deref(), Some("3.4.0"));
@@ -122,7 +122,7 @@ fn what_only_one_version_stores_is_told_from_what_is_missing() {
 }
 
 #[test]
-fn an_older_revision_is_read_as_it_was() {
+fn keys_can_be_read_at_an_older_revision() {
     for folder in ["etcd-3.4", "etcd-3.6"] {
         let (expected, mut database) = (expected(folder), open(&format!("{folder}/snap.db")));
         let at = Revision(expected["older_revision"].as_i64().unwrap());
@@ -137,7 +137,7 @@ fn an_older_revision_is_read_as_it_was() {
 }
 
 #[test]
-fn a_revision_that_is_not_held_is_refused() {
+fn compacted_or_future_revision_is_rejected() {
     let (facts, _) = facts_of("etcd-3.6");
     let mut database = open("etcd-3.6/snap.db");
     assert!(database.latest(Some(facts.compact_revision)).is_ok());
@@ -150,7 +150,7 @@ fn a_revision_that_is_not_held_is_refused() {
 /// S9: after a restore with a revision bump, the database has the bumped revision, and everything earlier is compacted.
 /// The bump marker does not count as a key.
 #[test]
-fn a_raised_revision_is_found() {
+fn bumped_revision_is_reported() {
     let (before, expected) = facts_of("etcd-3.6");
     let mut database = open("etcd-3.6-raised/db");
     let facts = database.facts().unwrap();
@@ -162,7 +162,7 @@ fn a_raised_revision_is_found() {
 
 /// As in etcd, the compacted revision is the current one if compaction removed the latest records.
 #[test]
-fn a_compaction_above_the_last_change_is_the_revision() {
+fn revision_is_at_least_the_compacted_revision() {
     for name in ["scheduledCompactRev", "finishedCompactRev"] {
         let mut bytes = data("etcd-3.6/snap.db");
         // A value directly follows its key in a page. Other matches are stale copies in free pages.
@@ -178,7 +178,7 @@ fn a_compaction_above_the_last_change_is_the_revision() {
 }
 
 #[test]
-fn a_database_that_was_cut_off_is_refused() {
+fn truncated_database_is_rejected() {
     let bytes = data("etcd-3.6/snap.db");
     let open = |length: usize| Database::open(Cursor::new(bytes[..length].to_vec()));
     open(bytes.len() - 32).unwrap();
@@ -223,7 +223,7 @@ fn rule(bytes: Vec<u8>) -> &'static str {
 
 /// S22: violates each page invariant in turn.
 #[test]
-fn each_broken_rule_of_a_page_is_named() {
+fn each_kind_of_page_corruption_has_its_own_error() {
     let good = data("etcd-3.6/snap.db");
     read(good.clone()).unwrap();
     let branch = page_of_kind(&good, 1) * PAGE;

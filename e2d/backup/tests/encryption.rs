@@ -71,7 +71,7 @@ async fn change(store: &MemoryStore, archive: &Archive, part: Part, change: impl
 
 /// S15 S19: an encrypted snapshot verifies and round-trips with its key, and is not stored as plain zstd.
 #[tokio::test]
-async fn who_has_the_key_reads_it() {
+async fn encrypted_snapshot_round_trips_with_its_master_key() {
     for master in [file(1), passphrase("correct horse battery staple")] {
         let (store, keys) = (MemoryStore::new(), keys(&[master]));
         let written = write(&store, &keys, 1).await;
@@ -92,7 +92,7 @@ fn is_encrypted(data: &[u8]) -> bool {
 
 /// S2 S21: without the right master key, a snapshot is listed as unreadable, and the error names the missing key.
 #[tokio::test]
-async fn who_has_another_key_is_told_which() {
+async fn missing_master_key_is_named_in_the_error() {
     let store = MemoryStore::new();
     let written = write(&store, &keys(&[file(1)]), 1).await;
     write(&store, &keys(&[file(1)]), 2).await;
@@ -116,7 +116,7 @@ async fn who_has_another_key_is_told_which() {
 
 /// S15 S16: write access to the store is not enough to change a snapshot's identity or metadata.
 #[tokio::test]
-async fn a_manifest_that_was_changed_opens_nothing() {
+async fn modified_manifest_fails_decryption() {
     let (store, keys) = (MemoryStore::new(), keys(&[file(1)]));
     let written = write(&store, &keys, 1).await;
     let changes: [fn(&mut Manifest); 3] = [
@@ -136,7 +136,7 @@ async fn a_manifest_that_was_changed_opens_nothing() {
 
 /// During key rotation, both keys decrypt and the first wraps new data keys.
 #[tokio::test]
-async fn a_former_key_opens_what_it_wrapped() {
+async fn previous_master_key_still_decrypts_during_rotation() {
     let store = MemoryStore::new();
     let old = write(&store, &keys(&[file(1)]), 1).await;
     let both = keys(&[file(2), file(1)]);
@@ -150,7 +150,7 @@ async fn a_former_key_opens_what_it_wrapped() {
 
 /// S15: anyone with access to the store could have written an unencrypted snapshot.
 #[tokio::test]
-async fn who_encrypts_takes_nothing_in_clear() {
+async fn unencrypted_snapshot_is_rejected_when_encryption_is_on() {
     let store = MemoryStore::new();
     write(&store, &Keys::default(), 1).await;
     let found = contents(&store, &keys(&[file(1)])).await;
@@ -160,7 +160,7 @@ async fn who_encrypts_takes_nothing_in_clear() {
 
 /// S15 S22: covers a flipped bit, truncation, and another snapshot's data with a matching size and checksum.
 #[tokio::test]
-async fn nothing_is_changed_unseen() {
+async fn tampering_with_encrypted_data_is_detected() {
     let keys = keys(&[file(1)]);
     let changes: [fn(&mut Vec<u8>); 3] = [|data| data[100] ^= 1, |data| data.truncate(500), |data| data.push(0)];
     for spoil in changes {
@@ -186,7 +186,7 @@ async fn nothing_is_changed_unseen() {
 
 /// S22: a missing or malformed data key is reported, and an excessive scrypt cost is rejected without being tried.
 #[tokio::test]
-async fn a_key_object_is_not_trusted() {
+async fn invalid_or_missing_key_object_is_reported() {
     let (store, words) = (MemoryStore::new(), keys(&[passphrase("right")]));
     let written = write(&store, &words, 1).await;
     change(&store, &written, Part::Key, |bytes| {
@@ -207,7 +207,7 @@ async fn a_key_object_is_not_trusted() {
 
 /// S15: after rewrapping, the new master key alone decrypts everything, and the snapshots themselves are unchanged.
 #[tokio::test]
-async fn a_new_master_key_takes_over() {
+async fn rewrap_rotates_the_master_key() {
     for (former, new) in [(file(1), file(2)), (passphrase("former"), passphrase("new")), (file(1), passphrase("new"))] {
         let store = MemoryStore::new();
         let archive = write(&store, &keys(std::slice::from_ref(&former)), 1).await;
@@ -230,7 +230,7 @@ async fn a_new_master_key_takes_over() {
 /// S3 S15: all passphrases have the same ID. The catalogue detects a wrong one on the newest snapshot, before a restore
 /// depends on it.
 #[tokio::test]
-async fn a_wrong_passphrase_is_found_in_time() {
+async fn wrong_passphrase_is_detected_by_the_catalogue() {
     let store = MemoryStore::new();
     write(&store, &keys(&[passphrase("right")]), 1).await;
     let found = contents(&store, &keys(&[passphrase("wrong")])).await;

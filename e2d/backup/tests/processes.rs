@@ -133,7 +133,7 @@ fn name(entry: &std::io::Result<std::fs::DirEntry>) -> String {
 
 /// After a real SIGKILL, the object never appears, and the next writer succeeds and removes the staged file.
 #[tokio::test]
-async fn a_killed_writer_leaves_nothing_that_looks_whole() {
+async fn killed_writer_leaves_no_partial_object() {
     let temp = tempfile::tempdir().unwrap();
     let folder = temp.path();
     let state = folder.join(".e2d-store");

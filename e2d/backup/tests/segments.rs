@@ -157,7 +157,7 @@ proptest! {
 
     /// Concurrent writers with different delta boundaries produce the same database, at any target revision.
     #[test]
-    fn any_portions_make_the_same(
+    fn replay_is_independent_of_delta_boundaries(
         revisions in 1_i64..120,
         stop in 0_i64..130,
         cuts in prop::collection::vec(any::<prop::sample::Index>(), 0..12),
@@ -196,7 +196,7 @@ proptest! {
 
 /// S15: if a delta is missing, the error gives the last reachable revision, and later deltas are not applied.
 #[tokio::test]
-async fn a_missing_segment_is_a_gap() {
+async fn missing_delta_is_reported_as_a_gap() {
     let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
     let (all, at) = (history(base.last, 30), |n: i64| Revision(base.last.0 + n));
     let three = [(0, 10), (10, 20), (20, 30)].map(|(from, to)| segment(&base, &all, (at(from), at(to))));
@@ -212,7 +212,7 @@ async fn a_missing_segment_is_a_gap() {
 /// S15: another writer's deltas replace a corrupt one. If none can, the error gives the last reachable revision, which
 /// can still be restored.
 #[tokio::test]
-async fn a_bad_segment_is_gone_around() {
+async fn corrupt_delta_is_bypassed_through_another_chain() {
     let (base, memory) = (base(), MemoryStore::new());
     let store: Arc<dyn Store> = Arc::new(memory.clone());
     let (all, at) = (history(base.last, 30), |n: i64| Revision(base.last.0 + n));
@@ -235,7 +235,7 @@ async fn a_bad_segment_is_gone_around() {
 
 /// S3 S17: a restore reads thousands of deltas, so one transient error must not fail it.
 #[tokio::test]
-async fn a_segment_is_read_again() {
+async fn delta_and_key_downloads_are_retried() {
     let (base, memory) = (base(), MemoryStore::new());
     let store: Arc<dyn Store> = Arc::new(memory.clone());
     let (all, end) = (history(base.last, 10), Revision(base.last.0 + 10));
@@ -250,7 +250,7 @@ async fn a_segment_is_read_again() {
 
 /// S15: after a lost reply or an outage, retrying the upload finds the delta that is already stored.
 #[tokio::test]
-async fn a_segment_is_tried_again_until_it_is_there() {
+async fn delta_upload_is_idempotent() {
     let (base, memory) = (base(), MemoryStore::new());
     let store: Arc<dyn Store> = Arc::new(memory.clone());
     let all = history(base.last, 10);
@@ -272,7 +272,7 @@ async fn a_segment_is_tried_again_until_it_is_there() {
 /// S15: after a cluster rolls back and reuses revision numbers, its new deltas do not continue the old chain, whether
 /// they adjoin or overlap it.
 #[tokio::test]
-async fn another_history_is_not_gone_on_with() {
+async fn replay_rejects_a_diverged_history() {
     for (follows, reason) in [(10, "at the end of the one before"), (5, "in the middle of the next")] {
         let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
         let at = |n: i64| Revision(base.last.0 + n);
@@ -296,7 +296,7 @@ async fn another_history_is_not_gone_on_with() {
 /// S15 S19 S22: deltas are unreadable without their key, survive master key rotation, and must be encrypted if
 /// encryption is on.
 #[tokio::test]
-async fn segments_are_as_secret_as_archives() {
+async fn deltas_are_encrypted_like_snapshots() {
     let (base, store) = (base(), Arc::new(MemoryStore::new()) as Arc<dyn Store>);
     let (all, end) = (history(base.last, 10), base.last.0 + 10);
     let whole = segment(&base, &all, (base.last, Revision(end)));
@@ -322,7 +322,7 @@ async fn segments_are_as_secret_as_archives() {
 /// S15 S19: with encryption on, a writer must not continue from unencrypted deltas, because a restore would not use
 /// them.
 #[tokio::test]
-async fn a_record_goes_on_from_what_a_restore_takes() {
+async fn chain_end_ignores_unencrypted_deltas_when_encrypting() {
     let store = Arc::new(MemoryStore::new()) as Arc<dyn Store>;
     let records = history(Revision(8), 7);
     let clear = Segment { follows: Revision(8), joint: Joint::at(Revision(8)).digest(), leases: vec![], records };

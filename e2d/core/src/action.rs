@@ -74,9 +74,7 @@ pub enum Action {
     /// Start etcd.
     Start(Box<Launch>),
     /// Stop etcd gracefully, transferring leadership first if possible.
-    Stop {
-        why: StopReason,
-    },
+    Stop { why: StopReason },
     /// Move etcd's data into quarantine.
     Quarantine(Evidence<Obsolete>),
     /// Write the restore marker and delete the volatile prefix in one transaction.
@@ -92,9 +90,7 @@ pub enum Action {
         peer_url: String,
     },
     /// Promote a learner to voter.
-    Promote {
-        member: MemberId,
-    },
+    Promote { member: MemberId },
     /// Remove a member.
     Remove(Evidence<Death>),
     /// Disarm the CORRUPT alarm.
@@ -124,19 +120,13 @@ pub enum Action {
     /// Take and verify the final snapshot of this sealed disk, including entries not known to be committed.
     Conserve,
     /// Before a restore, verify a snapshot that is newer than all verified ones.
-    ReadBack {
-        archive: ArchiveId,
-    },
+    ReadBack { archive: ArchiveId },
     /// Delete expired backups.
     Prune,
     /// Run a restore drill: restore a snapshot and its deltas into a private etcd, and compare it with the cluster.
-    Drill {
-        archive: ArchiveId,
-    },
+    Drill { archive: ArchiveId },
     /// Exit with code 78, because operator action is required.
-    Refuse {
-        why: Refusal,
-    },
+    Refuse { why: Refusal },
     /// Prepare etcd for a version change.
     Upgrade(Step),
     /// Transfer leadership, because this member is about to be removed.
@@ -190,10 +180,7 @@ pub enum StopReason {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refusal {
     /// The local data belongs to a different lineage than the backup store.
-    OtherLineage {
-        disk: String,
-        store: String,
-    },
+    OtherLineage { disk: String, store: String },
     /// The data was written by a newer etcd.
     NewerData(String),
     /// The data belongs to another user.

@@ -82,14 +82,14 @@ mod tests {
     }
 
     #[test]
-    fn the_day_is_told_by_how_it_grew() {
+    fn forecast_follows_the_growth_rate() {
         // 7 GB are free at the start. The first case grows by 10 MB an hour, and has already used two days' worth.
         assert_eq!(days_left(48, 10_000_000), Some(27));
         assert_eq!(days_left(24 * 30, 1_000_000), Some(261));
     }
 
     #[test]
-    fn what_nobody_can_know_is_not_told() {
+    fn no_forecast_without_enough_samples_growth_or_quota() {
         assert_eq!(days_left(5, 10_000_000), None, "too short a time");
         assert_eq!(days_left(48, 0), None, "history alone comes and goes");
         assert_eq!(days_left(48, -10_000_000), None, "it shrinks");
@@ -100,7 +100,7 @@ mod tests {
     }
 
     #[test]
-    fn it_takes_little_memory() {
+    fn sample_count_is_bounded() {
         let (growth, _) = grown(24 * 90, 1);
         assert_eq!(growth.hours.len(), MOST + 1);
     }

@@ -230,7 +230,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_and_bits_both_come_back() {
+    fn ids_round_trip_as_text_and_binary() {
         let id = LineageId(0x00ab_0000_0000_0000_0000_0000_0000_0001);
         assert_eq!(serde_json::to_string(&id).unwrap(), "\"00ab0000000000000000000000000001\"");
         assert_eq!(serde_json::from_str::<LineageId>(&serde_json::to_string(&id).unwrap()).unwrap(), id);
@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_text_is_named() {
+    fn parse_error_names_the_input() {
         let error = "12xy".parse::<NodeId>().unwrap_err().to_string();
         assert_eq!(error, "\"12xy\" is not a node id: expected 1 to 16 hexadecimal digits");
         assert!("é".repeat(32).parse::<Digest>().is_err());

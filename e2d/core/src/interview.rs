@@ -181,7 +181,7 @@ mod tests {
 
     /// S11: each of the four signs of a rollback is detected.
     #[test]
-    fn a_disk_that_went_back_is_known() {
+    fn disk_rollback_is_detected() {
         let heard = Heard { start: 5, boot: Some(BootId(9)), term: 3, index: 100 };
         assert!(!went_back(ME, 6, (3, 100), heard));
         assert!(went_back(ME, 4, (3, 100), heard), "fewer starts than heard");

@@ -436,7 +436,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn it_comes_back_from_json() {
+    fn lineage_round_trips_through_json() {
         let lineage = example();
         let (read, owner) = Lineage::decode(&lineage.encode("mark")).unwrap();
         assert_eq!((read, owner.as_str()), (lineage, "mark"));
@@ -444,7 +444,7 @@ pub(crate) mod tests {
 
     /// S22: an object written by a newer e2d is rejected rather than partly interpreted.
     #[test]
-    fn another_format_is_refused_before_anything_else_is_read() {
+    fn unknown_format_is_rejected_before_other_fields_are_parsed() {
         let error = Lineage::decode(br#"{"format":2,"epoch":"seven"}"#).unwrap_err();
         assert_eq!(error, DecodeError::UnknownFormat(2));
         assert!(matches!(Lineage::decode(b"not json"), Err(DecodeError::Malformed(_))));
@@ -452,7 +452,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_forged_cluster_id_or_a_missing_source_is_a_contradiction() {
+    fn wrong_cluster_id_or_missing_source_is_inconsistent() {
         let text = String::from_utf8(example().encode("")).unwrap();
         let id = example().cluster_id().to_string();
         let forged = text.replace(&id, "00000000000000aa");
@@ -464,7 +464,7 @@ pub(crate) mod tests {
 
     /// S16: members at the same address in two epochs never share an ID.
     #[test]
-    fn an_epoch_gives_every_member_another_id() {
+    fn new_epoch_changes_all_member_and_cluster_ids() {
         let first = example();
         let claim = Claim {
             nonce: Nonce(0x33),
@@ -502,7 +502,7 @@ pub(crate) mod tests {
 
     /// S1: a rolled-back store can produce two copies with the same version. Every node must order them the same way.
     #[test]
-    fn of_two_copies_one_is_newer() {
+    fn copies_with_equal_versions_are_ordered_by_nonce() {
         let (copy, other) = (example(), Lineage { nonce: Nonce(0x23), ..example() });
         assert!(other.is_newer_than(&copy) && !copy.is_newer_than(&other) && !copy.is_newer_than(&example()));
         let later = Lineage { seq: 2, nonce: Nonce(0), ..example() };

@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_files_come_back() {
+    fn state_files_round_trip() {
         let identity =
             Identity { node: NodeId(7), machine: "m1".into(), mounted: true, former: vec![NodeId(1), NodeId(2)] };
         assert_eq!(decode::<Identity>(&encode(&identity)).unwrap(), identity);
@@ -230,14 +230,14 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_format_is_not_read() {
+    fn newer_format_is_rejected() {
         assert_eq!(decode::<State>(br#"{"format":9}"#), Err(DecodeError::UnknownFormat(9)));
         assert!(matches!(decode::<State>(b""), Err(DecodeError::Malformed(_))));
     }
 
     /// S11: a peer's recorded position only increases, and the boot ID stays with the start counter that it reported.
     #[test]
-    fn hearing_never_forgets() {
+    fn recorded_peer_position_never_decreases() {
         let mut recall = Recall::default();
         recall.hear(NodeId(1), Heard { start: 5, boot: Some(BootId(50)), term: 3, index: 70 });
         recall.hear(NodeId(1), Heard { start: 5, boot: Some(BootId(51)), term: 2, index: 90 });

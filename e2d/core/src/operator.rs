@@ -60,10 +60,7 @@ pub enum Refused {
     NoQuorum,
     /// The epoch's state does not allow the request.
     #[error("epoch {epoch} is {state}")]
-    Stands {
-        epoch: Epoch,
-        state: LineageState,
-    },
+    Stands { epoch: Epoch, state: LineageState },
     /// This node knows no such snapshot.
     #[error("snapshot {0} is not in the backup store, or this node cannot open it; see `e2d snapshot list`")]
     NoArchive(ArchiveId),

@@ -25,14 +25,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn more_than_half() {
+    fn majority_is_more_than_half() {
         assert_eq!([1, 2, 3, 4, 5].map(majority), [1, 2, 2, 3, 3]);
         assert!(reached(2, 3) && !reached(1, 3) && !reached(0, 0));
     }
 
     /// S1: the check passes exactly when the voters outside the stored member list cannot form a majority.
     #[test]
-    fn the_record_rule_is_about_majorities_outside_the_record() {
+    fn stored_list_covers_unless_a_majority_is_unlisted() {
         for voters in 1..8 {
             for outside in 0..=voters {
                 let a_majority_fits_outside = outside >= majority(voters);

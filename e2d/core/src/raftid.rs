@@ -44,7 +44,7 @@ mod tests {
 
     /// The expected IDs come from etcd 3.4.23, started with these URLs and this token.
     #[test]
-    fn ids_are_those_of_a_real_etcd() {
+    fn ids_match_those_of_a_real_etcd() {
         let members = ["http://127.0.0.1:12380", "http://127.0.0.1:22380"].map(|url| founder(&[url], "e2d-test"));
         assert_eq!(members.map(|id| id.to_string()), ["b333ca5f43429a53", "e4b1ce7197716739"]);
         assert_eq!(cluster(&members).to_string(), "ddb592553e69d412");

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn fewer_are_kept_the_older_they_are() {
+    fn older_snapshots_are_thinned_out() {
         let left = left(&years(), &example(), NOW, &Rules::default());
         let of = |from: i64, to: i64| {
             left.iter().filter(|kept| (from * 86400 + 1..=to * 86400).contains(&(NOW - kept.taken_at))).count()
@@ -243,7 +243,7 @@ mod tests {
 
     /// S14: the snapshots that a restore could need are kept, whatever the clocks say.
     #[test]
-    fn what_a_restore_needs_is_never_too_old() {
+    fn snapshots_needed_for_a_restore_never_expire() {
         let mut lineage = example();
         let mut archives: Vec<Kept> = (1..=9).map(|n| kept(n, 90_000 - n.cast_signed())).collect();
         archives[8].verified = false;
@@ -264,7 +264,7 @@ mod tests {
     /// S14: until an epoch has a verified snapshot, earlier epochs' backups may be needed. Only two of its own
     /// unverified snapshots are kept.
     #[test]
-    fn nothing_older_goes_before_an_epoch_has_its_own() {
+    fn earlier_epochs_are_kept_until_a_snapshot_is_verified() {
         let lineage = Lineage { epoch: Epoch(2), ..example() };
         let mut archives: Vec<Kept> = (1..=9).map(|n| kept(n, 90_000)).collect();
         archives[5..].iter_mut().for_each(|kept| (kept.epoch, kept.verified) = (Epoch(2), false));
@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn changes_go_when_no_restore_could_ask_for_them() {
+    fn deltas_expire_only_when_no_restore_needs_them() {
         let mut lineage = example();
         let archives: Vec<Kept> =
             [(10, 60), (20, 50), (30, 40), (40, 30), (50, 20)].map(|(n, hours)| kept(n, hours)).to_vec();
@@ -313,7 +313,7 @@ mod tests {
         /// S14: for any clocks, rules and snapshots, the latest three verified snapshots are kept, and at most two
         /// newer unverified ones.
         #[test]
-        fn the_newest_verified_one_always_stays(
+        fn latest_verified_snapshots_are_always_kept(
             archives in prop::collection::vec((1_u64..4, 1_i64..60, any::<i32>(), any::<bool>(), any::<bool>()), 0..40),
             now: i32,
             cap in 0_u64..100_000_000,

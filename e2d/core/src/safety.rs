@@ -307,7 +307,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn hosts_are_found() {
+    fn host_is_extracted_from_urls() {
         let hosts = ["https://10.0.0.1:2380", "http://[::1]:2380/x", "node-a:2380", "node-a"].map(host);
         assert_eq!(hosts, [Some("10.0.0.1"), Some("::1"), Some("node-a"), Some("node-a")]);
     }

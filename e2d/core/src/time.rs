@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_past_never_underflows() {
+    fn subtraction_saturates_at_zero() {
         let start = Moment(1_000_000);
         assert_eq!(start.since(start + Duration::from_secs(1)), Duration::ZERO);
         assert_eq!(start - Duration::from_secs(5), Moment(0));

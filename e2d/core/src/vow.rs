@@ -101,7 +101,7 @@ mod tests {
 
     /// Both conditions of the voting rule are needed: with only one, the same search finds a split brain.
     #[test]
-    fn either_half_of_the_rule_alone_splits() {
+    fn either_voting_condition_alone_allows_split_brain() {
         let chain = proposals([&[1, 2, 3], &[2, 3, 4], &[3, 4, 5]]);
         assert!(can_split(&chain, |next, earlier| earlier.round < next.round));
         let shared_pair = proposals([&[1, 2, 3], &[1, 2, 4], &[1, 2, 5]]);
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn every_proposal_founds_something_else() {
+    fn each_proposal_gets_distinct_ids() {
         let a = Vow { round: 1, founders: set(&[1, 2, 3]) };
         let b = Vow { round: 2, founders: set(&[1, 2, 3]) };
         let c = Vow { round: 1, founders: set(&[1, 2, 4]) };

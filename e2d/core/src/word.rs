@@ -319,7 +319,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn a_word_comes_back_and_versions_may_differ_in_their_last_fields() {
+    fn decoding_tolerates_extra_and_missing_trailing_fields() {
         let word = Word { name: "a-01".into(), start: 7, former: vec![NodeId(9)], ..Word::default() };
         let mut bytes = word.encode();
         bytes.extend(b"fields of a later version");
@@ -334,7 +334,7 @@ mod tests {
     proptest! {
         /// S22: no input makes the decoder panic, or allocate memory based on a length prefix alone.
         #[test]
-        fn no_bytes_break_the_decoder(bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
+        fn decoder_survives_arbitrary_bytes(bytes in proptest::collection::vec(any::<u8>(), 0..400)) {
             let _ = Word::decode(&bytes);
             let _ = Word::decode(&[&[VERSION], bytes.as_slice()].concat());
         }

@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn ready_is_only_who_serves_clients_now() {
+    fn readyz_requires_fresh_state_and_a_serving_etcd() {
         let code = |path, picture: &Picture| respond(&Method::GET, path, picture, None).status().as_u16();
         let (now, old) = (Duration::ZERO, MAX_AGE + Duration::from_secs(1));
         assert_eq!(code("/readyz", &picture(true, "open", now)), 200);
@@ -199,7 +199,7 @@ mod tests {
 
     /// S22: other methods, oversized headers and slow clients are rejected cheaply.
     #[tokio::test(start_paused = true)]
-    async fn a_bad_client_is_cut_off() {
+    async fn invalid_and_slow_requests_are_rejected() {
         let (sender, picture) = watch::channel(Arc::new(picture(true, "open", Duration::ZERO)));
         let shown = Shown { picture, data_dir: "nowhere".into() };
         let said = async |text: &[u8]| {
@@ -229,7 +229,7 @@ mod tests {
 
     /// S22: a client that holds many connections open cannot lock out clients at other addresses.
     #[tokio::test]
-    async fn one_address_does_not_fill_the_door() {
+    async fn connections_are_limited_per_address() {
         let listener = listen("[::]:0".parse().unwrap()).await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let (sender, picture) = watch::channel(Arc::new(picture(true, "open", Duration::ZERO)));

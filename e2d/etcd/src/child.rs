@@ -92,16 +92,10 @@ pub enum SpawnError {
     Launch(#[from] LaunchError),
     /// Another process uses the data directory.
     #[error("data directory {data_dir} is in use by {user}")]
-    InUse {
-        data_dir: Utf8PathBuf,
-        user: User,
-    },
+    InUse { data_dir: Utf8PathBuf, user: User },
     /// The check for another process on the data directory failed. Nothing was changed.
     #[error("cannot check whether data directory {data_dir} is in use")]
-    Unseen {
-        data_dir: Utf8PathBuf,
-        source: io::Error,
-    },
+    Unseen { data_dir: Utf8PathBuf, source: io::Error },
     /// e2d's state directory, or a file in it, could not be read or written.
     #[error("cannot prepare state directory {home}")]
     Prepare {
@@ -111,16 +105,10 @@ pub enum SpawnError {
     },
     /// The etcd binary could not be executed.
     #[error("cannot start {program}")]
-    Start {
-        program: Utf8PathBuf,
-        source: io::Error,
-    },
+    Start { program: Utf8PathBuf, source: io::Error },
     /// etcd started but could not be monitored. It was killed, because it would otherwise run unsupervised.
     #[error("stopped {program} after starting it because the process cannot be monitored")]
-    Watch {
-        program: Utf8PathBuf,
-        source: io::Error,
-    },
+    Watch { program: Utf8PathBuf, source: io::Error },
 }
 
 /// A failure to determine whether etcd is running. Nothing was changed.
@@ -135,10 +123,7 @@ pub enum FindError {
     },
     /// The process is running but could not be monitored.
     #[error("cannot monitor etcd process {pid}")]
-    Process {
-        pid: i32,
-        source: io::Error,
-    },
+    Process { pid: i32, source: io::Error },
 }
 
 /// Returns the process that is using a data directory, if any. Checks the etcd in the state file, then any etcd with
@@ -429,7 +414,7 @@ mod tests {
 
     /// If the disk fills up before the PID is saved, both this e2d and the next one still supervise etcd.
     #[tokio::test]
-    async fn a_record_that_cannot_be_completed_loses_no_process() {
+    async fn process_is_found_when_its_pid_cannot_be_saved() {
         let dir = tempfile::tempdir().unwrap();
         let data_dir = Utf8Path::from_path(dir.path()).unwrap();
         let home = datadir::home(data_dir);

@@ -422,7 +422,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn alarms_are_read_from_what_a_member_complains_of() {
+    fn alarms_are_parsed_from_status_errors() {
         let errors = [
             "memberID:10276657743932975437 alarm:NOSPACE ",
             "etcdserver: no leader",

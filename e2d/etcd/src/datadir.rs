@@ -52,9 +52,7 @@ pub enum Contents {
     /// An interrupted first start leaves this, because etcd creates the WAL last; no vote or entry has then ever
     /// existed. A lost WAL, for example on an unmounted disk, looks the same. To tell them apart, the caller must know
     /// whether etcd has ever run here.
-    Unlogged {
-        database_bytes: u64,
-    },
+    Unlogged { database_bytes: u64 },
     /// A member's data, with a readable WAL.
     Member(MemberData),
     /// A member's data that is corrupt or incomplete. etcd must not be started on it.
@@ -65,10 +63,7 @@ pub enum Contents {
         names: Vec<String>,
     },
     /// The directory or its `member/` is not owned by this process's user.
-    OtherOwner {
-        path: Utf8PathBuf,
-        uid: u32,
-    },
+    OtherOwner { path: Utf8PathBuf, uid: u32 },
 }
 
 /// A member's identity and raft state, read from its data directory.
@@ -369,7 +364,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_ours_or_the_file_systems_is_nothing() {
+    fn directory_with_only_e2d_and_lost_found_is_empty() {
         let (_dir, path) = dir();
         assert_eq!(inspect(&path, None).unwrap(), Contents::Absent);
         std::fs::create_dir(&path).unwrap();
@@ -382,7 +377,7 @@ mod tests {
     }
 
     #[test]
-    fn the_store_in_the_data_directory_is_no_stranger() {
+    fn backup_store_in_the_data_directory_is_not_foreign() {
         let (dir, path) = dir();
         std::fs::create_dir_all(path.join("backups/deep")).unwrap();
         assert_eq!(inspect(&path, None).unwrap(), Contents::Empty);
@@ -401,7 +396,7 @@ mod tests {
     }
 
     #[test]
-    fn a_first_start_that_was_cut_short_left_no_log() {
+    fn interrupted_first_start_is_reported_as_empty_or_unlogged() {
         let (_dir, path) = dir();
         std::fs::create_dir_all(path.join("member/wal.tmp")).unwrap();
         std::fs::create_dir_all(path.join("member/snap")).unwrap();
@@ -411,7 +406,7 @@ mod tests {
     }
 
     #[test]
-    fn somebody_elses_folder_is_left_alone() {
+    fn directory_of_another_user_is_reported() {
         let (_dir, path) = dir();
         std::fs::create_dir(&path).unwrap();
         let is_root = rustix::process::geteuid().is_root();
@@ -423,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_mount_is_a_mount() {
+    fn is_mount_detects_only_mount_points() {
         let (_dir, path) = dir();
         std::fs::create_dir(&path).unwrap();
         assert!(!is_mount(&path).unwrap());

@@ -47,7 +47,7 @@ mod tests {
     use std::os::unix::fs::PermissionsExt;
 
     #[test]
-    fn what_is_written_is_private_and_leaves_nothing_beside_it() {
+    fn write_is_private_and_leaves_no_temporary_file() {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap().join("data/e2d");
         private_dir(&home).unwrap();

@@ -139,7 +139,7 @@ mod tests {
     }
 
     #[test]
-    fn each_line_is_read_once_also_across_a_rotation() {
+    fn each_line_is_read_once_even_across_a_rotation() {
         let directory = tempfile::tempdir().unwrap();
         let data_dir = Utf8Path::from_path(directory.path()).unwrap();
         let path = crate::child::log_path(data_dir);

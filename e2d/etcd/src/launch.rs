@@ -148,42 +148,27 @@ impl Default for Tuning {
 pub enum LaunchError {
     /// The member name is not valid in `--initial-cluster`.
     #[error("invalid member name {name:?}: must not be empty or contain `=` or `,`")]
-    Name {
-        name: String,
-    },
+    Name { name: String },
     /// Paths must be absolute, because etcd has a different working directory than e2d.
     #[error("path {path:?} is not absolute")]
-    Relative {
-        path: Utf8PathBuf,
-    },
+    Relative { path: Utf8PathBuf },
     /// A required list of URLs is empty.
     #[error("no {what} configured")]
-    NoUrl {
-        what: &'static str,
-    },
+    NoUrl { what: &'static str },
     /// A listen URL has a host name. etcd binds only to IP addresses.
     #[error("cannot listen on {url}: host must be an IP address")]
-    NotAnAddress {
-        url: Url,
-    },
+    NotAnAddress { url: Url },
     /// An `https` URL has no TLS files.
     #[error("{url} requires a certificate, key and CA, but none are configured")]
-    NoCertificate {
-        url: Url,
-    },
+    NoCertificate { url: Url },
     /// The member is missing from its own `--initial-cluster`.
     #[error("member {name:?} and its peer URLs are not in the initial cluster")]
-    NotListed {
-        name: String,
-    },
+    NotListed { name: String },
     /// etcd would reject this heartbeat interval and election timeout.
     #[error(
         "election timeout {election:?} must be at least 5 times the heartbeat interval ({heartbeat:?}) and at most 50s"
     )]
-    Election {
-        heartbeat: Duration,
-        election: Duration,
-    },
+    Election { heartbeat: Duration, election: Duration },
     /// This etcd version does not support one of the extra arguments.
     #[error("etcd {version} does not support --{flag}: {hint}")]
     Unknown {

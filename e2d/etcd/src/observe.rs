@@ -213,7 +213,7 @@ mod tests {
 
     /// A learner that does not serve clients yet is observed through its metrics, without waiting for its status.
     #[tokio::test]
-    async fn an_etcd_that_does_not_serve_yet_is_not_waited_for() {
+    async fn poll_does_not_wait_for_an_etcd_that_is_not_serving_yet() {
         let folder = tempfile::tempdir().unwrap();
         let data_dir = Utf8Path::from_path(folder.path()).unwrap();
         let home = crate::datadir::home(data_dir);
@@ -257,13 +257,13 @@ mod tests {
     }
 
     #[test]
-    fn a_leader_tells_who_is_silent_and_since_when() {
+    fn leader_measures_how_long_each_peer_is_silent() {
         assert_eq!(leader().silence(PEER, at(20)), Some(Duration::from_secs(10)));
         assert_eq!(leader().silence(MemberId(8), at(20)), Some(Duration::from_secs(20)), "never heard");
     }
 
     #[test]
-    fn who_does_not_lead_cannot_tell() {
+    fn follower_cannot_measure_peer_silence() {
         let mut hearing = leader();
         hearing.update(at(21), &metrics(false, 10));
         assert_eq!(hearing.silence(PEER, at(21)), None);
@@ -272,21 +272,21 @@ mod tests {
     }
 
     #[test]
-    fn an_old_count_is_no_news() {
+    fn first_counter_value_is_not_recent_traffic() {
         let mut hearing = Hearing::default();
         hearing.update(at(100), &metrics(true, 12_345));
         assert_eq!(hearing.heard.get(&PEER), None);
     }
 
     #[test]
-    fn a_new_process_hears_what_it_counts() {
+    fn nonzero_counter_after_a_restart_is_recent_traffic() {
         let mut hearing = leader();
         hearing.update(at(21), &metrics(true, 3));
         assert_eq!(hearing.heard.get(&PEER), Some(&at(21)));
     }
 
     #[test]
-    fn silence_is_not_counted_while_nobody_listened() {
+    fn scrape_gap_or_leader_change_resets_peer_silence() {
         // e2d or etcd was frozen.
         let mut hearing = leader();
         assert_eq!(hearing.silence(PEER, at(30)), None);

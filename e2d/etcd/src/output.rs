@@ -61,7 +61,7 @@ mod tests {
 
     /// Output of etcdutl 3.6.16 and etcdctl 3.4.23, shortened.
     #[test]
-    fn the_cause_is_quoted_without_information_or_stack_traces() {
+    fn cause_omits_info_lines_and_stack_traces() {
         let info =
             "2026-12-26T09:18:26Z\tinfo\tsnapshot/v3_snapshot.go:305\trestoring snapshot\t{\"path\": \"bad.db\"}\n";
         let stack = "go.etcd.io/bbolt.Open\n\tgo.etcd.io/bbolt@v1.4.3/db.go:292\n";

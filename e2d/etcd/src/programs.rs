@@ -87,10 +87,7 @@ pub enum FindError {
     },
     /// The version check failed for a transient reason, such as low memory.
     #[error("cannot check the version of {path}")]
-    Unasked {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Unasked { path: Utf8PathBuf, source: io::Error },
     /// The version is unsupported or cannot be parsed.
     #[error("{path} has an unsupported version; install {install}")]
     Version {
@@ -264,7 +261,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_missing_program_is_named_with_what_to_install() {
+    async fn missing_binary_error_says_what_to_install() {
         let empty = Folder::with(&[]);
         let error = find(Some(empty.path()), OsStr::new("/nowhere")).await.unwrap_err().to_string();
         let expected = "install etcd 3.4 to 3.7 (Debian: etcd-server) or set --etcd-bin-dir";
@@ -272,7 +269,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn each_way_to_be_unusable_has_its_error() {
+    async fn each_kind_of_unusable_binary_has_its_own_error() {
         let folder = Folder::with(&[("etcd", "echo etcd Version: 3.3.27")]);
         let error = find(Some(folder.path()), OsStr::new("")).await.unwrap_err();
         assert!(matches!(error, FindError::Version { source: VersionError::TooOld { .. }, .. }), "{error}");
@@ -294,7 +291,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_without_a_tool_runs_but_does_not_restore() {
+    async fn missing_or_old_etcdutl_disables_only_restores() {
         let old = Folder::with(&[
             ("etcd", "echo etcd Version: 3.4.23"),
             ("etcdctl", "echo etcdctl version: 3.4.23"),
@@ -309,7 +306,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_tools_of_a_3_4_server_may_be_elsewhere() {
+    async fn restore_tools_for_etcd_3_4_may_be_in_different_directories() {
         let server =
             Folder::with(&[("etcd", "echo etcd Version: 3.4.23"), ("etcdctl", "echo etcdctl version: 3.4.23")]);
         let tools =
@@ -322,7 +319,7 @@ mod tests {
 
     /// Failures caused by an overloaded host are transient.
     #[tokio::test]
-    async fn what_may_pass_is_told_from_what_lasts() {
+    async fn transient_errors_are_distinguished_from_permanent_ones() {
         let slow = Duration::from_millis(100);
         let folder = Folder::with(&[("etcd", "exec sleep 60")]);
         let error = Installed::find_within(slow, Some(folder.path()), OsStr::new("")).await.unwrap_err();
@@ -346,7 +343,7 @@ mod tests {
 
     /// Covers a package upgrade while e2d runs, and a retry after a version check timed out.
     #[tokio::test]
-    async fn a_program_that_was_replaced_is_asked_again() {
+    async fn replaced_binary_is_checked_again() {
         let folder = Folder::with(&[("etcd", "echo etcd Version: 3.5.35"), ("etcdutl", "exec sleep 60")]);
         let slow = Duration::from_millis(100);
         let installed = Installed::find_within(slow, Some(folder.path()), OsStr::new("")).await.unwrap();

@@ -43,26 +43,16 @@ pub enum RestoreError {
     NotFounding,
     /// This member is not one of the initial members.
     #[error("member {name:?} and its peer URLs are not in the initial cluster")]
-    NotAFounder {
-        name: String,
-    },
+    NotAFounder { name: String },
     /// The data directory already has etcd data.
     #[error("data directory {data_dir} is not empty; restore does not overwrite existing data")]
-    NotEmpty {
-        data_dir: Utf8PathBuf,
-    },
+    NotEmpty { data_dir: Utf8PathBuf },
     /// A process is using the data directory.
     #[error("data directory {data_dir} is in use by {user}")]
-    InUse {
-        data_dir: Utf8PathBuf,
-        user: child::User,
-    },
+    InUse { data_dir: Utf8PathBuf, user: child::User },
     /// A file or directory could not be read or written.
     #[error("cannot prepare {path} for restore")]
-    Io {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Io { path: Utf8PathBuf, source: io::Error },
     #[error("cannot inspect the data directory")]
     Inspect(#[from] InspectError),
     /// Leftovers of an earlier start could not be quarantined.
@@ -78,10 +68,7 @@ pub enum RestoreError {
     },
     /// The restored data does not have the expected cluster and member IDs.
     #[error("restored data has the wrong identity: expected member {} in cluster {}, found {found}", expected.member, expected.cluster)]
-    Unexpected {
-        expected: Restored,
-        found: String,
-    },
+    Unexpected { expected: Restored, found: String },
 }
 
 /// Computes the cluster and member IDs that result from these initial members and this cluster token.

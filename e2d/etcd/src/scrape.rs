@@ -74,22 +74,13 @@ pub enum ScrapeError {
         within: Duration,
     },
     #[error("cannot connect to etcd at {socket}")]
-    Connect {
-        socket: String,
-        source: std::io::Error,
-    },
+    Connect { socket: String, source: std::io::Error },
     /// The response was incomplete, too long or malformed.
     #[error("cannot read etcd's response to {path}: {what}")]
-    Read {
-        path: &'static str,
-        what: String,
-    },
+    Read { path: &'static str, what: String },
     /// The response had an unexpected HTTP status.
     #[error("etcd returned HTTP {status} for {path}")]
-    Status {
-        path: &'static str,
-        status: u16,
-    },
+    Status { path: &'static str, status: u16 },
 }
 
 /// Scrapes etcd's metrics and parses those that e2d uses.
@@ -266,7 +257,7 @@ grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"}{\"} 1
 ";
 
     #[test]
-    fn what_matters_is_read() {
+    fn relevant_metrics_are_parsed() {
         let metrics = parse(TEXT);
         assert_eq!((metrics.has_leader, metrics.is_leader, metrics.is_learner), (Some(true), Some(false), None));
         assert_eq!((metrics.leader_changes, metrics.database_bytes, metrics.quota_bytes), (3, 16_801_792, 8 << 30));
@@ -281,7 +272,7 @@ grpc_server_handled_total{grpc_code=\"OK\",grpc_method=\"}{\"} 1
 
     proptest::proptest! {
         #[test]
-        fn any_text_is_read(text in ".*", line in "etcd_network_peer_received_bytes_total.{0,60}") {
+        fn arbitrary_text_never_panics(text in ".*", line in "etcd_network_peer_received_bytes_total.{0,60}") {
             parse(&format!("{text}\n{line}"));
         }
     }

@@ -44,10 +44,7 @@ pub struct Scratch {
 pub enum ScratchError {
     /// Its directory could not be prepared.
     #[error("cannot prepare {dir} for a temporary etcd")]
-    Io {
-        dir: Utf8PathBuf,
-        source: io::Error,
-    },
+    Io { dir: Utf8PathBuf, source: io::Error },
     /// etcd exited before it was ready.
     #[error("temporary etcd ({program}) exited with {status}: {said}")]
     Ended {

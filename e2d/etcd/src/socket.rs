@@ -42,7 +42,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_path_that_no_socket_address_can_hold_is_reached() {
+    async fn connects_to_a_socket_path_longer_than_107_bytes() {
         let dir = tempfile::tempdir().unwrap();
         let deep = Utf8Path::from_path(dir.path()).unwrap().join("d".repeat(120));
         std::fs::create_dir(&deep).unwrap();

@@ -63,7 +63,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn only_background_tools_yield() {
+    async fn only_background_tools_get_lower_priority() {
         let inherited = priorities().await;
         assert_eq!(in_background(priorities()).await, [inherited[0].max(NICE), 1000]);
         assert_eq!(priorities().await, inherited);

@@ -53,14 +53,10 @@ pub enum VersionError {
     },
     /// Older than 3.4.
     #[error("etcd {found} is too old: 3.4 to 3.7 are supported")]
-    TooOld {
-        found: String,
-    },
+    TooOld { found: String },
     /// Newer than this release of e2d supports.
     #[error("etcd {found} is too new: 3.4 to 3.7 are supported")]
-    TooNew {
-        found: String,
-    },
+    TooNew { found: String },
 }
 
 impl EtcdVersion {
@@ -173,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn banners_of_the_three_programs_are_read() {
+    fn version_output_of_etcd_etcdutl_and_etcdctl_is_parsed() {
         for (banner, version) in [
             ("etcd Version: 3.4.23\nGit SHA: Not provided\n", "3.4.23"),
             ("etcdutl version: 3.5.35\nAPI version: 3.5\n", "3.5.35"),
@@ -184,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn strangers_are_told_apart() {
+    fn unsupported_and_malformed_versions_have_distinct_errors() {
         let error = |text: &str| text.parse::<EtcdVersion>().unwrap_err().to_string();
         assert_eq!(error("3.3.27"), "etcd 3.3.27 is too old: 3.4 to 3.7 are supported");
         assert_eq!(error("3.8.0-alpha.0"), "etcd 3.8.0 is too new: 3.4 to 3.7 are supported");
@@ -194,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn what_came_with_a_patch_release_is_known() {
+    fn capabilities_depend_on_the_patch_version() {
         let version = |text: &str| text.parse::<EtcdVersion>().unwrap();
         assert!(!version("3.5.4").checks_compact_hashes() && version("3.5.5").checks_compact_hashes());
         assert!(!version("3.5.9").bumps_revisions() && version("3.5.10").bumps_revisions());

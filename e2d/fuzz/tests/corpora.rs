@@ -4,7 +4,7 @@ use e2d_fuzz::TARGETS;
 use std::path::Path;
 
 #[test]
-fn nothing_in_a_corpus_does_any_harm() {
+fn no_corpus_input_panics_its_target() {
     let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
     for (name, target) in TARGETS {
         let mut played = 0;
@@ -21,7 +21,7 @@ fn nothing_in_a_corpus_does_any_harm() {
 
 /// A corpus needs a valid input, or the fuzzer would rarely get past the parser's first checks.
 #[test]
-fn each_corpus_holds_something_that_is_understood() {
+fn corpora_contain_valid_inputs() {
     let file = |path: &str| std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora").join(path)).unwrap();
     assert!(e2d_backup::archive::Manifest::decode(&file("manifest/golden")).is_ok());
     assert!(e2d_core::lineage::Lineage::decode(&file("lineage/restored")).is_ok());

@@ -102,7 +102,7 @@ fn greeting() -> Vec<u8> {
 
 /// After a format change, set `E2D_FUZZ_SEEDS` to regenerate the seeds.
 #[test]
-fn seeds_are_what_the_writers_write() {
+fn seeds_match_the_current_encoders() {
     let place = Place {
         lineage: LineageId(0xabc),
         epoch: Epoch(2),

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_is_asked_fast_then_slower_and_for_ever() {
+    fn seed_is_retried_quickly_then_with_capped_backoff() {
         let mut contacts = Contacts::default();
         let addr = SocketAddr::from(([10, 0, 0, 1], 7980));
         contacts.set_seeds([addr]);
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn many_silent_addresses_are_each_asked_less_often() {
+    fn retry_interval_grows_with_the_number_of_unreachable_addresses() {
         let mut contacts = Contacts::default();
         let addr = |n: u8| SocketAddr::from(([10, 0, 0, n], 7980));
         for n in 0..160 {

@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_what_was_sealed_later_is_let_through_in_order() {
+    fn only_packets_after_the_session_opener_are_delivered_in_order() {
         let mut early = Early::default();
         let (node, boot) = (NodeId(1), BootId(2));
         for counter in [9, 4, 7, 5] {
@@ -82,7 +82,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_small() {
+    fn buffer_is_bounded() {
         let mut early = Early::default();
         for n in 0..10_000 {
             early.keep(NodeId(n % 500), BootId(1), n, vec![0; 1_000]);

@@ -122,10 +122,7 @@ pub enum Event {
         direct: bool,
     },
     /// All items of a process were dropped, because it was superseded or has been down for too long.
-    ItemsEnded {
-        origin: NodeId,
-        boot: BootId,
-    },
+    ItemsEnded { origin: NodeId, boot: BootId },
     /// A request from a peer.
     Question {
         /// The requester. The packet cannot be a replay from before this process started.
@@ -150,14 +147,10 @@ pub enum Event {
 pub enum Refusal {
     /// The body is longer than [`crate::MAX_ITEM_BYTES`].
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
-    TooLong {
-        bytes: usize,
-    },
+    TooLong { bytes: usize },
     /// [`crate::MAX_TOPICS`] topics are already in use.
     #[error("cannot add topic {topic}: the limit is 8 topics")]
-    TooManyTopics {
-        topic: u8,
-    },
+    TooManyTopics { topic: u8 },
     /// The new keyring cannot encrypt. The old one remains in use.
     #[error("invalid gossip keys")]
     Keys,

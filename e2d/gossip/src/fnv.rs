@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn it_is_the_same_for_ever() {
+    fn hash_values_are_stable() {
         let mut hasher = Fnv::default();
         hasher.write(b"foobar");
         assert_eq!(hasher.0, 0x8594_4171_f739_67e8, "the value that RFC 9923 gives for FNV-1a");

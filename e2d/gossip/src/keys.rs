@@ -26,9 +26,7 @@ const PUBLIC_SECRET: &[u8; MIN_SECRET_BYTES] = b"e2d runs without a key: insecur
 pub enum KeyError {
     /// The secret is short enough to be guessed.
     #[error("gossip secret has {len} bytes, expected at least 32")]
-    TooShort {
-        len: usize,
-    },
+    TooShort { len: usize },
     /// The cryptographic library returned an error.
     #[error("cannot derive the gossip key")]
     Derivation,
@@ -175,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mark_fits_any_key_of_the_ring_and_no_other() {
+    fn owner_mac_verifies_only_with_a_key_of_the_keyring() {
         let old = Keyring::new(&secret(1), None).unwrap();
         let both = Keyring::new(&secret(2), Some(&secret(1))).unwrap();
         let mark = old.owner_mac(b"lineage");
@@ -189,7 +187,7 @@ mod tests {
     /// MACs are kept in the backup store and key IDs are sent on the wire, so neither may ever change for a given
     /// secret.
     #[test]
-    fn derivations_are_those_of_version_1() {
+    fn key_derivation_matches_the_version_1_golden_values() {
         let ring = Keyring::new(&secret(1), None).unwrap();
         assert_eq!(hex::encode(ring.keys[0].id), "15b75898");
         let mark = "b62d0c8f626b161c2491bc12b97ad5070abd2795ac8e8b6f102190f88253a11d";

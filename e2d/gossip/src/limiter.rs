@@ -54,7 +54,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_burst_passes_and_then_the_rate() {
+    fn limiter_allows_a_burst_and_then_the_refill_rate() {
         let mut limiter = Limiter::new(1);
         let now = Moment(5_000_000);
         assert_eq!((0..100).filter(|_| limiter.allow(now, 7)).count(), BURST as usize);

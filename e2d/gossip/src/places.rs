@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn places_are_bounded_in_all_and_per_address() {
+    fn connections_are_limited_in_total_and_per_address() {
         let places = Places::new(128, 16);
         let from = |text: &str| text.parse::<IpAddr>().unwrap();
         let mut held: Vec<Place> = (0..100).filter_map(|_| places.take(from("10.0.0.1"))).collect();

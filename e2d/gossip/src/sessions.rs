@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn an_echo_is_fresh_for_five_to_ten_seconds_and_for_its_address_only() {
+    fn challenge_is_valid_for_five_to_ten_seconds_at_one_address() {
         let challenges = Challenges::new([7; 32]);
         let addr = peer(1, 1, 1).addr;
         let sent = Moment(14_999_999);
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_restart_elsewhere_is_no_clone_but_two_lives_are() {
+    fn only_concurrent_processes_of_a_node_are_reported_as_clones() {
         let mut sessions = Sessions::default();
         let (old, new) = (peer(1, 1, 1), peer(1, 2, 2));
         assert!(sessions.open(old, 1, Moment(0)));
@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_table_forgets_only_what_cannot_come_back_as_a_replay() {
+    fn full_table_evicts_only_sessions_that_a_replay_cannot_reopen() {
         let mut sessions = Sessions::default();
         for node in 0..MAX_SESSIONS as u64 {
             assert!(sessions.open(peer(node, 1, 1), 1, Moment(node)));

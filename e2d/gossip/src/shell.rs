@@ -56,10 +56,7 @@ pub enum StartError {
     Settings(#[from] SettingsError),
     /// The address is in use, not local, or not permitted.
     #[error("cannot listen for gossip on {addr}")]
-    Listen {
-        addr: SocketAddr,
-        source: io::Error,
-    },
+    Listen { addr: SocketAddr, source: io::Error },
     /// The operating system's random number generator failed.
     #[error("random number generator failed")]
     Random,
@@ -70,9 +67,7 @@ pub enum StartError {
 pub enum PublishError {
     /// The body is longer than [`MAX_ITEM_BYTES`].
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
-    TooLong {
-        bytes: usize,
-    },
+    TooLong { bytes: usize },
     /// Gossip has left or was stopped.
     #[error("gossip has stopped")]
     Stopped,
@@ -83,14 +78,10 @@ pub enum PublishError {
 pub enum AskError {
     /// The body is longer than [`MAX_ITEM_BYTES`]. The request was not sent.
     #[error("gossip payload of {bytes} bytes exceeds the limit of 65536")]
-    TooLong {
-        bytes: usize,
-    },
+    TooLong { bytes: usize },
     /// The request timed out.
     #[error("gossip request to {addr} timed out")]
-    Silent {
-        addr: SocketAddr,
-    },
+    Silent { addr: SocketAddr },
     /// Too many requests are pending. The request was not sent.
     #[error("too many pending gossip requests")]
     Busy,

@@ -71,7 +71,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn agrees_with_a_set_that_remembers_everything(
+        fn window_matches_the_reference_model(
             start in 0u64..5_000,
             steps in prop::collection::vec((any::<bool>(), 0u64..2_500), 1..400),
         ) {
@@ -85,7 +85,7 @@ mod tests {
     }
 
     #[test]
-    fn the_ends_of_the_number_line_hold() {
+    fn window_handles_zero_and_u64_max() {
         let mut window = Window::opened_by(u64::MAX - 1);
         assert!(window.accept(u64::MAX));
         assert!(!window.accept(u64::MAX));

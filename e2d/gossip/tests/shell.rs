@@ -72,7 +72,7 @@ async fn cluster() -> Vec<(Gossip, mpsc::Receiver<Incoming>)> {
 }
 
 #[tokio::test]
-async fn three_nodes_share_words_short_and_long() {
+async fn three_nodes_share_small_and_large_items() {
     let all = cluster().await;
     let long = Bytes::from(vec![7; MAX_ITEM_BYTES]);
     all[0].0.publish(0, Bytes::from_static(b"short")).await.unwrap();
@@ -85,7 +85,7 @@ async fn three_nodes_share_words_short_and_long() {
 }
 
 #[tokio::test]
-async fn questions_are_answered_and_silence_has_an_end() {
+async fn requests_get_a_response_or_time_out() {
     let (asker, _questions) = start(1).await;
     let (other, mut questions) = start(2).await;
     let answering = other.clone();
@@ -110,7 +110,7 @@ async fn questions_are_answered_and_silence_has_an_end() {
 
 /// In Go e2d, a full queue of 100 events blocked the whole protocol.
 #[tokio::test]
-async fn a_caller_that_takes_nothing_holds_nothing_up() {
+async fn unread_requests_do_not_block_gossip() {
     let all = cluster().await;
     let (asker, other) = (&all[0].0, &all[1].0);
     let questions: Vec<_> = (0..400)
@@ -129,7 +129,7 @@ async fn a_caller_that_takes_nothing_holds_nothing_up() {
 }
 
 #[tokio::test]
-async fn ten_thousand_datagrams_of_garbage_change_nothing_and_are_not_answered() {
+async fn garbage_datagram_flood_changes_nothing_and_gets_no_reply() {
     let all = cluster().await;
     let target = &all[0].0;
     let stranger = UdpSocket::bind(any_port()).await.unwrap();
@@ -163,7 +163,7 @@ async fn ten_thousand_datagrams_of_garbage_change_nothing_and_are_not_answered()
 }
 
 #[tokio::test]
-async fn idle_and_lying_connections_do_not_keep_frames_out() {
+async fn idle_and_malformed_connections_do_not_block_frames() {
     let all = cluster().await;
     let target = all[0].0.me().addr;
     let mut held = Vec::new();
@@ -190,7 +190,7 @@ async fn idle_and_lying_connections_do_not_keep_frames_out() {
 }
 
 #[tokio::test]
-async fn a_successor_on_the_same_port_is_seen_as_such() {
+async fn new_node_on_the_same_port_is_reported_as_a_replacement() {
     let mut all = cluster().await;
     let (gone, questions) = all.pop().unwrap();
     let old = gone.me();
@@ -215,7 +215,7 @@ async fn a_successor_on_the_same_port_is_seen_as_such() {
 }
 
 #[tokio::test]
-async fn who_leaves_is_down_at_once_and_its_port_is_free() {
+async fn leaving_node_is_marked_down_immediately_and_frees_its_port() {
     let mut all = cluster().await;
     let (leaver, _questions) = all.pop().unwrap();
     let peer = leaver.me();
@@ -233,7 +233,7 @@ async fn who_leaves_is_down_at_once_and_its_port_is_free() {
 }
 
 #[tokio::test]
-async fn keys_rotate_live() {
+async fn keys_rotate_without_a_restart() {
     let all = cluster().await;
     for (round, (first, second)) in [(1, Some(2)), (2, Some(1)), (2, None)].into_iter().enumerate() {
         for (gossip, _) in &all {
@@ -251,7 +251,7 @@ async fn keys_rotate_live() {
 }
 
 #[tokio::test]
-async fn a_node_without_a_key_meets_others_without_a_key_only() {
+async fn keyless_node_joins_only_other_keyless_nodes() {
     let insecure = |node: u64| {
         let mut settings = settings(node, node, any_port());
         settings.engine.keys = Keyring::insecure().unwrap();
@@ -267,7 +267,7 @@ async fn a_node_without_a_key_meets_others_without_a_key_only() {
 }
 
 #[tokio::test]
-async fn what_prevents_a_start_is_named() {
+async fn start_reports_a_busy_port_or_invalid_settings() {
     let taken = TcpListener::bind(any_port()).await.unwrap().local_addr().unwrap();
     let holder = UdpSocket::bind(taken).await.unwrap();
     let error = Gossip::start(settings(1, 1, taken)).await.err().unwrap();

@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_is_replaced_with_its_mode_and_nothing_is_left_beside_it() {
+    fn write_replaces_content_and_mode_and_leaves_no_temporary_file() {
         let (_guard, dir) = temp_dir();
         let path = dir.join("server.key");
         write(&path, b"old", 0o644, None).unwrap();
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_there_is_not_created_over() {
+    fn create_never_overwrites() {
         let (_guard, dir) = temp_dir();
         let path = dir.join("ca.key");
         create(&path, b"first", 0o600, None).unwrap();
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_gets_the_owner_that_was_asked_for() {
+    fn write_sets_the_requested_owner() {
         let (_guard, dir) = temp_dir();
         let own = std::fs::metadata(&dir).unwrap();
         // Only root can change the owner.
@@ -204,12 +204,12 @@ mod tests {
 
     /// mkdir in /proc always fails with ENOENT.
     #[test]
-    fn a_folder_that_cannot_be_made_is_an_error() {
+    fn private_dir_fails_if_mkdir_always_returns_enoent() {
         assert!(private_dir("/proc/e2d/data".into()).is_err());
     }
 
     #[test]
-    fn an_open_folder_is_closed_to_others() {
+    fn private_dir_restricts_an_existing_directory_to_0700() {
         let dir = tempfile::tempdir().unwrap();
         let path = Utf8Path::from_path(dir.path()).unwrap().join("e2d");
         std::fs::create_dir(&path).unwrap();

@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn every_complaint_gets_the_reason_code_and_usage_errors_get_none() {
+    fn every_error_gets_the_reason_code_except_usage_errors() {
         let complaints = ["a", "b"].map(|text| Complaint { error: text.into(), hint: None }).into();
         let failure = Failure::Other { exit: Exit::Failed, complaints }.reason("Bad");
         assert_eq!(failure.text(), "error: Bad: a\nerror: Bad: b\n");

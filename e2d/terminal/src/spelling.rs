@@ -21,7 +21,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_likely_one_is_offered() {
+    fn only_close_matches_are_suggested() {
         let keys = || ["data-dir", "host", "snapshot-url"].into_iter();
         assert_eq!(nearest("snapshot_urll", keys()), Some("snapshot-url"));
         assert_eq!(nearest("DATA-DIR", keys()), Some("data-dir"));

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_kind_of_stray_text_is_named() {
+    fn each_kind_of_stray_text_is_detected() {
         for (stray, values) in [
             (Some(Stray::Comment), &["s3://b/prod/ # backups", "1h\t#hourly", "#"][..]),
             (Some(Stray::Quotes), &["\"/var/lib/etcd\"", "root'", "\u{201c}root\u{201d}"]),

@@ -25,17 +25,10 @@ pub enum LoadError {
     Read(#[from] ReadError),
     /// The key is world-accessible and must be assumed compromised; see [`Exposure`].
     #[error("CA key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
-    Exposed {
-        path: Utf8PathBuf,
-        mode: u32,
-    },
+    Exposed { path: Utf8PathBuf, mode: u32 },
     /// The files do not contain a valid CA.
     #[error("cannot load a CA from {certificate} and {key}")]
-    Authority {
-        certificate: Utf8PathBuf,
-        key: Utf8PathBuf,
-        source: AuthorityError,
-    },
+    Authority { certificate: Utf8PathBuf, key: Utf8PathBuf, source: AuthorityError },
 }
 
 /// What [`Authority::init`] does if a CA already exists.
@@ -73,10 +66,7 @@ pub enum SaveError {
     },
     /// The existing key is unusable. It was left unchanged.
     #[error("cannot use existing key {path}")]
-    ExistingKey {
-        path: Utf8PathBuf,
-        source: KeyError,
-    },
+    ExistingKey { path: Utf8PathBuf, source: KeyError },
     /// An existing file cannot be read.
     #[error(transparent)]
     Read(#[from] ReadError),
@@ -85,10 +75,7 @@ pub enum SaveError {
     Authority(#[from] AuthorityError),
     /// A file could not be written. This may leave a key without its certificate, which a retry completes.
     #[error("cannot write {path}")]
-    Write {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Write { path: Utf8PathBuf, source: io::Error },
 }
 
 impl Authority {

@@ -56,16 +56,10 @@ pub enum SecretsError {
     Vault(#[from] VaultError),
     /// A key cannot be parsed or generated.
     #[error("secret {name} is not a usable key")]
-    Key {
-        name: String,
-        source: KeyError,
-    },
+    Key { name: String, source: KeyError },
     /// A CA certificate could not be generated.
     #[error("cannot create certificate {name}")]
-    Authority {
-        name: String,
-        source: AuthorityError,
-    },
+    Authority { name: String, source: AuthorityError },
     /// The secret is missing, but one that is created after it exists, so it must have been lost. A regenerated secret
     /// would be useless and would hide the loss.
     #[error("secret {0} is missing, but related secrets exist")]

@@ -23,10 +23,7 @@ pub enum ApplyError {
     /// A write or rename failed. The directory has the old pair, the new pair, or the new pair with one rename left for
     /// the next run.
     #[error("cannot write {path}")]
-    Write {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Write { path: Utf8PathBuf, source: io::Error },
 }
 
 /// Applies one action in a directory. The caller must hold the directory's lock or be its only writer. Not idempotent:

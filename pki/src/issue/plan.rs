@@ -297,7 +297,7 @@ mod tests {
     proptest! {
         /// S20: a missing observation never leads to an action.
         #[test]
-        fn ignorance_never_acts(found in any_found(), authority in any_validity(), hour in 300_000_i64..600_000) {
+        fn unobserved_or_unreadable_files_cause_no_action(found in any_found(), authority in any_validity(), hour in 300_000_i64..600_000) {
             let _ = found;
             prop_assert_eq!(decide(None, authority, moment(hour)).actions, []);
             let hidden = Found::Hidden { why: "denied".into() };
@@ -305,7 +305,7 @@ mod tests {
         }
 
         #[test]
-        fn one_issue_is_enough_and_the_next_is_awaited(
+        fn issuing_once_converges_and_schedules_the_renewal(
             found in any_found(), authority in any_validity(), hour in 300_000_i64..600_000,
         ) {
             let now = moment(hour);
@@ -323,7 +323,7 @@ mod tests {
         /// No action is planned before `wake_at`. At `wake_at`, a valid certificate is renewed if that extends its
         /// expiry.
         #[test]
-        fn waking_later_is_not_needed(validity in any_validity(), authority in any_validity(), hour in 300_000_i64..500_000) {
+        fn renewal_becomes_due_exactly_at_wake_at(validity in any_validity(), authority in any_validity(), hour in 300_000_i64..500_000) {
             let found = after(validity);
             let seen = decide(Some(&found), authority, moment(hour));
             prop_assume!(seen.actions.is_empty());
@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quarter_is_a_quarter() {
+    fn renewal_time_is_a_fraction_of_the_lifetime() {
         let validity = Validity { not_before: moment(0), not_after: moment(400) };
         assert_eq!(
             [1, 3, 4].map(|part| due(validity, part)),
@@ -349,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_is_told_in_sentences() {
+    fn actions_and_verdicts_display_their_reasons() {
         let found = Found::Damaged { why: "server.key is corrupt".into() };
         let authority = Validity { not_before: moment(400_000), not_after: moment(500_000) };
         let plan = decide(Some(&found), authority, moment(400_001));

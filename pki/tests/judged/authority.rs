@@ -9,7 +9,7 @@ fn parts(text: &str) -> Vec<&str> {
 }
 
 #[test]
-fn openssl_reads_an_authority_as_it_was_meant() {
+fn openssl_parses_the_expected_ca_fields() {
     for (key_type, algorithm, key) in [
         (KeyType::Rsa2048, "sha256WithRSAEncryption", "Public-Key: (2048 bit)"),
         (KeyType::EcdsaP256, "ecdsa-with-SHA256", "Public-Key: (256 bit)"),
@@ -39,7 +39,7 @@ fn openssl_reads_an_authority_as_it_was_meant() {
 }
 
 #[test]
-fn the_key_of_an_authority_is_written_as_the_old_program_reads_it() {
+fn rsa_ca_key_is_pkcs1_for_go_e2d() {
     let bench = Bench::new();
     bench.authority(KeyType::Rsa2048);
     assert!(bench.text("ca.key").starts_with("-----BEGIN RSA PRIVATE KEY-----\n"));
@@ -51,7 +51,7 @@ fn the_key_of_an_authority_is_written_as_the_old_program_reads_it() {
 
 /// Covers every key format that an existing cluster may have on disk, each with a certificate from openssl.
 #[test]
-fn an_authority_made_by_openssl_issues_leaves_that_openssl_verifies() {
+fn ca_from_openssl_issues_leaves_that_openssl_verifies() {
     for (make_key, label) in [
         ("genrsa -traditional -out ca.key 2048", "-----BEGIN RSA PRIVATE KEY-----"),
         ("genpkey -algorithm RSA -pkeyopt rsa_keygen_bits:2048 -out ca.key", "-----BEGIN PRIVATE KEY-----"),
@@ -76,7 +76,7 @@ fn an_authority_made_by_openssl_issues_leaves_that_openssl_verifies() {
 }
 
 #[test]
-fn an_authority_that_cannot_be_named_exactly_is_refused_before_it_issues() {
+fn ca_with_an_unreproducible_subject_is_rejected() {
     let bench = Bench::new();
     bench.openssl("ecparam -name prime256v1 -genkey -noout -out ca.key");
     bench.openssl("req -x509 -new -key ca.key -days 9 -subj /OU=a/OU=b/CN=two-units -out ca.crt");
@@ -88,7 +88,7 @@ fn an_authority_that_cannot_be_named_exactly_is_refused_before_it_issues() {
 }
 
 #[test]
-fn what_is_no_authority_is_told_apart() {
+fn each_invalid_ca_has_a_specific_error() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     bench.issue(&authority, &leaves(), now());
@@ -137,7 +137,7 @@ fn what_is_no_authority_is_told_apart() {
 
 /// During a CA rotation, `ca.crt` contains both CAs.
 #[test]
-fn of_a_bundle_the_certificate_of_the_key_is_taken() {
+fn loading_a_bundle_selects_the_certificate_matching_the_key() {
     let (old, new) = (Bench::new(), Bench::new());
     old.authority(KeyType::EcdsaP256);
     let authority = new.authority(KeyType::EcdsaP256);
@@ -147,7 +147,7 @@ fn of_a_bundle_the_certificate_of_the_key_is_taken() {
 }
 
 #[test]
-fn an_existing_authority_is_never_written_over_unasked() {
+fn existing_ca_is_overwritten_only_on_request() {
     let bench = Bench::new();
     let files = AuthorityFiles { certificate: bench.path("tls/ca.crt"), key: bench.path("tls/ca.key") };
     let init =
@@ -183,7 +183,7 @@ fn an_existing_authority_is_never_written_over_unasked() {
 
 /// S19.
 #[test]
-fn a_key_that_everybody_can_reach_issues_nothing() {
+fn world_accessible_ca_key_is_rejected() {
     let bench = Bench::new();
     bench.authority(KeyType::EcdsaP256);
     for (mode, accepted) in [(0o600, true), (0o640, true), (0o644, false)] {

@@ -53,7 +53,7 @@ fn tree() -> (Bench, Vec<Wanted>) {
 }
 
 #[test]
-fn the_golden_tree_of_a_controller() {
+fn controller_certificates_match_the_golden_file() {
     let (bench, _) = tree();
     // The listing shows each file's first line, which for these two is a random key.
     for name in [secrets::ENCRYPTION_KEYS, secrets::GOSSIP_KEY] {
@@ -65,7 +65,7 @@ fn the_golden_tree_of_a_controller() {
 
 /// openssl accepts each leaf only for its own usages, and only against its own CA.
 #[test]
-fn a_leaf_is_good_for_its_use_alone() {
+fn each_leaf_verifies_only_for_its_usage_and_ca() {
     let (bench, leaves) = tree();
     for Wanted { issuer, leaf, .. } in &leaves {
         for trust in Trust::ALL {
@@ -91,7 +91,7 @@ fn a_leaf_is_good_for_its_use_alone() {
 /// Machines populate one store concurrently, and each may crash after any write. The result is always one consistent
 /// set of secrets.
 #[test]
-fn a_set_of_secrets_is_made_once() {
+fn concurrent_or_interrupted_creation_yields_consistent_secrets() {
     #[derive(Clone, Copy, PartialEq)]
     enum Then {
         /// This machine crashes.
@@ -160,7 +160,7 @@ fn a_set_of_secrets_is_made_once() {
 
 /// The error names the lost secret, and no replacement is created.
 #[test]
-fn a_lost_secret_is_not_made_again() {
+fn lost_secret_is_not_regenerated() {
     for name in ["pki/ca.key", "pki/service_account.key", "pki/encryption.keys"] {
         let bench = Bench::new();
         let vault = Folder(bench.folder.clone());

@@ -156,12 +156,12 @@ fn etcd_takes_our_tree_and_nobody_elses(version: EtcdVersion, salt: u8) -> Resul
 }
 
 #[test]
-fn etcd_3_4_takes_our_tree_and_nobody_elses() -> Result<()> {
+fn etcd_3_4_accepts_only_certificates_from_our_ca() -> Result<()> {
     etcd_takes_our_tree_and_nobody_elses(EtcdVersion::V3_4, 0)
 }
 
 #[test]
-fn etcd_3_6_takes_our_tree_and_nobody_elses() -> Result<()> {
+fn etcd_3_6_accepts_only_certificates_from_our_ca() -> Result<()> {
     etcd_takes_our_tree_and_nobody_elses(EtcdVersion::V3_6, 1)
 }
 
@@ -180,18 +180,18 @@ fn the_gateway_needs_a_server_that_may_connect(version: EtcdVersion, salt: u8) -
 }
 
 #[test]
-fn the_gateway_of_etcd_3_4_needs_a_server_that_may_connect() -> Result<()> {
+fn etcd_3_4_gateway_needs_client_auth_on_the_server_certificate() -> Result<()> {
     the_gateway_needs_a_server_that_may_connect(EtcdVersion::V3_4, 2)
 }
 
 #[test]
-fn the_gateway_of_etcd_3_6_needs_a_server_that_may_connect() -> Result<()> {
+fn etcd_3_6_gateway_needs_client_auth_on_the_server_certificate() -> Result<()> {
     the_gateway_needs_a_server_that_may_connect(EtcdVersion::V3_6, 3)
 }
 
 /// S13: etcd reads the certificate and key separately at each handshake, and must never see a mismatched pair.
 #[test]
-fn no_handshake_fails_while_etcd_3_6_is_given_new_certificates() -> Result<()> {
+fn no_etcd_3_6_handshake_fails_during_renewal() -> Result<()> {
     let (hosts, now) = (addresses(4), Timestamp::now());
     let authority = Authority::create(&Authority::default_name(), KeyType::EcdsaP256, now)?;
     let bench = tree_of(&authority, &hosts, |leaf| leaf)?;

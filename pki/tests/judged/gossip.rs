@@ -11,7 +11,7 @@ fn source(bench: &Bench, name: &str) -> SecretSource {
 /// Nodes of one cluster may have the same key in different formats: written by Go e2d, written by openssl, or
 /// converted.
 #[test]
-fn one_key_in_any_format_gives_one_secret() {
+fn secret_is_independent_of_the_key_format() {
     let bench = Bench::new();
     bench.openssl("genrsa -traditional -out pkcs1.key 2048");
     bench.openssl("pkey -in pkcs1.key -out pkcs8.key");
@@ -49,7 +49,7 @@ fn openssl_derives_the_same_secret() {
 }
 
 #[test]
-fn a_key_file_is_taken_as_hex_base64_or_bytes() {
+fn key_file_may_be_hex_base64_or_raw() {
     let bench = Bench::new();
     bench.openssl("rand -out raw 32");
     bench.openssl("rand -out hex -hex 32");
@@ -69,7 +69,7 @@ fn a_key_file_is_taken_as_hex_base64_or_bytes() {
 }
 
 #[test]
-fn two_sources_serve_for_a_rotation_if_they_differ() {
+fn key_rotation_requires_two_different_secrets() {
     let bench = Bench::new();
     bench.openssl("genrsa -traditional -out old.key 2048");
     bench.openssl("pkey -in old.key -out same.key");
@@ -86,7 +86,7 @@ fn two_sources_serve_for_a_rotation_if_they_differ() {
 
 /// S18, S19: a world-readable key must be assumed compromised.
 #[test]
-fn a_file_that_everybody_can_read_is_refused() {
+fn world_readable_key_is_rejected() {
     let bench = Bench::new();
     bench.openssl("genrsa -traditional -out ca.key 2048");
     for (mode, accepted) in [(0o600, true), (0o640, true), (0o644, false)] {

@@ -29,7 +29,7 @@ fn told(bench: &Bench, files: &IdentityFiles) -> String {
 }
 
 #[test]
-fn a_good_identity_has_no_warnings() {
+fn valid_identity_has_no_warnings() {
     let bench = tree();
     for stem in ["server", "peer", "client"] {
         let identity = Identity::load(&files(&bench, stem), now()).unwrap();
@@ -39,7 +39,7 @@ fn a_good_identity_has_no_warnings() {
 }
 
 #[test]
-fn a_certificate_serves_for_what_it_says() {
+fn own_certificate_verifies_only_for_its_usages_and_sans() {
     let bench = tree();
     let accepted = |stem: &str, usage, host: IpAddr| {
         let identity = Identity::load(&files(&bench, stem), now()).unwrap();
@@ -55,7 +55,7 @@ fn a_certificate_serves_for_what_it_says() {
 }
 
 #[test]
-fn each_fault_is_named() {
+fn each_invalid_file_has_a_specific_error() {
     let bench = tree();
     let stranger = tree();
     let good = files(&bench, "server");
@@ -119,7 +119,7 @@ fn each_fault_is_named() {
 }
 
 #[test]
-fn dates_are_told() {
+fn validity_errors_report_the_dates() {
     let bench = tree();
     let at = |now| Identity::load(&files(&bench, "server"), now).unwrap_err().to_string();
     let path = bench.path("server.crt");
@@ -147,7 +147,7 @@ fn dates_are_told() {
 
 /// S19. The `permission` module documents the rule.
 #[test]
-fn a_key_that_everybody_can_reach_is_refused_and_a_groups_is_not() {
+fn world_accessible_key_fails_and_group_accessible_key_warns() {
     let bench = tree();
     let files = files(&bench, "server");
     for mode in [0o644, 0o604, 0o602, 0o666] {
@@ -164,7 +164,7 @@ fn a_key_that_everybody_can_reach_is_refused_and_a_groups_is_not() {
 
 /// Certificates supplied by an operator may have intermediates, and key types that this crate does not generate.
 #[test]
-fn keys_and_chains_of_others_are_taken() {
+fn external_key_types_and_chains_are_accepted() {
     let bench = Bench::new();
     bench.openssl("genpkey -algorithm ed25519 -out ca.key");
     bench.openssl("req -x509 -new -key ca.key -days 3650 -subj /CN=root -out ca.crt");

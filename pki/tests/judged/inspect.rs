@@ -28,7 +28,7 @@ fn verdict(inspection: &inspect::Inspection, name: &str) -> (Verdict, PrivateKey
 }
 
 #[test]
-fn a_good_tree_is_shown_as_such() {
+fn valid_files_render_as_blocks_table_and_json() {
     let bench = tree();
     let inspection = look(&bench);
     let names: Vec<_> = inspection.files.iter().filter_map(|file| file.path.file_name()).collect();
@@ -91,7 +91,7 @@ fn a_good_tree_is_shown_as_such() {
 }
 
 #[test]
-fn every_fault_is_an_answer_and_ends_nothing() {
+fn invalid_files_are_reported_without_aborting() {
     let bench = tree();
     let stranger = tree();
     let path = |name| bench.path(name);
@@ -146,7 +146,7 @@ fn every_fault_is_an_answer_and_ends_nothing() {
 }
 
 #[test]
-fn time_and_version_make_a_verdict() {
+fn verdict_reflects_validity_period_and_version() {
     let bench = tree();
     let at = |now| verdict(&inspect(std::slice::from_ref(&bench.folder), now), "server.crt").0;
     assert_eq!(at(now() - days(1)), Verdict::NotYetValid);
@@ -163,7 +163,7 @@ fn time_and_version_make_a_verdict() {
 
 /// Certificate fields are untrusted input.
 #[test]
-fn a_terminal_is_not_obeyed() {
+fn terminal_control_characters_are_escaped() {
     let bench = Bench::new();
     bench.openssl("ecparam -name prime256v1 -genkey -noout -out ca.key");
     bench.put("c", "[req]\ndistinguished_name=n\nprompt=no\nstring_mask=utf8only\n[n]\nCN=a\u{1b}[2J\n");
@@ -174,7 +174,7 @@ fn a_terminal_is_not_obeyed() {
 
 /// Valid files have no problems, and each problem is reported once.
 #[test]
-fn what_is_to_be_mended_is_told() {
+fn problems_lists_each_defect_once() {
     let bench = tree();
     let hosts = hosts();
     let told = |hosts, now| -> Vec<String> {

@@ -23,7 +23,7 @@ fn renewed(states: &[(String, State)]) -> Vec<&str> {
 /// A due certificate is reissued with the same fields and key, so a reader that opens the two files separately never
 /// sees a mismatch. A world-readable key is replaced.
 #[test]
-fn what_is_due_is_renewed_as_it_was() {
+fn renewal_preserves_certificate_fields_and_key() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     bench.issue(&authority, &leaves(), now());
@@ -55,7 +55,7 @@ fn what_is_due_is_renewed_as_it_was() {
 
 /// S13: on any day of the year, the clock can jump ahead by a month without a certificate expiring.
 #[test]
-fn a_month_may_be_skipped() {
+fn certificates_always_have_a_month_of_validity_left() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     bench.issue(&authority, &leaves(), now());
@@ -70,7 +70,7 @@ fn a_month_may_be_skipped() {
 
 /// A certificate from another CA is skipped, even if that CA has the same name.
 #[test]
-fn what_others_issued_is_left_alone() {
+fn certificates_from_other_cas_are_skipped() {
     let (bench, stranger) = (Bench::new(), Bench::new());
     bench.authority(KeyType::EcdsaP256);
     let other = stranger.authority(KeyType::EcdsaP256);
@@ -100,7 +100,7 @@ fn what_others_issued_is_left_alone() {
 
 /// A certificate with unsupported fields or an encrypted key is skipped, and is reported as due when it nears expiry.
 #[test]
-fn what_cannot_be_repeated_is_left_alone() {
+fn certificates_that_cannot_be_reissued_are_skipped() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     bench.issue(&authority, &leaves(), now());
@@ -129,7 +129,7 @@ fn what_cannot_be_repeated_is_left_alone() {
 
 /// During a rotation, the bundle has both CAs, and leaves are reissued by the one whose key is installed.
 #[test]
-fn leaves_follow_their_authority_to_its_successor() {
+fn leaves_are_reissued_by_the_new_ca_after_rotation() {
     let bench = Bench::new();
     let former = bench.authority(KeyType::EcdsaP256);
     bench.issue(&former, &leaves(), now());

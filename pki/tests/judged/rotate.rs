@@ -23,7 +23,7 @@ fn is_trusted(bench: &Bench, authorities: &str, leaf: &str) -> bool {
 /// S13: at every step, nodes with the previous bundle and nodes with the new bundle accept each other's certificates.
 /// Each step can be repeated, but is rejected if it is premature.
 #[test]
-fn an_authority_is_followed_by_another() {
+fn ca_rotation_keeps_certificates_trusted_at_every_step() {
     let bench = Bench::new();
     let former = bench.authority(KeyType::EcdsaP256);
     bench.issue(&former, &leaves(), now());
@@ -59,7 +59,7 @@ fn an_authority_is_followed_by_another() {
 
 /// A cluster's secrets may be restored between two steps from a copy that lacks the staged `ca-next` files.
 #[test]
-fn a_copy_goes_on_where_it_was() {
+fn rotation_resumes_without_the_staged_files() {
     for last in [Step::Trust, Step::Issue] {
         let bench = Bench::new();
         let former = bench.authority(KeyType::EcdsaP256);
@@ -85,7 +85,7 @@ fn a_copy_goes_on_where_it_was() {
 }
 
 #[test]
-fn a_lost_key_is_followed_by_another() {
+fn ca_with_a_lost_key_can_be_rotated() {
     let bench = Bench::new();
     let former = bench.authority(KeyType::EcdsaP256);
     bench.issue(&former, &leaves(), now());
@@ -101,7 +101,7 @@ fn a_lost_key_is_followed_by_another() {
 
 /// Repeating a step completes it, whichever two of its writes it was interrupted between.
 #[test]
-fn an_interrupted_step_is_repeated() {
+fn repeating_an_interrupted_step_completes_it() {
     let bench = Bench::new();
     bench.authority(KeyType::EcdsaP256);
     let files = ["ca.crt", "ca.key", "ca-next.crt", "ca-next.key"];
@@ -131,7 +131,7 @@ fn an_interrupted_step_is_repeated() {
 
 /// Rotation keeps unrelated CAs in the bundle, and never assumes that one of them is the CA whose key was lost.
 #[test]
-fn who_is_trusted_besides_stays() {
+fn rotation_preserves_unrelated_cas_in_the_bundle() {
     let bench = Bench::new();
     let own = bench.authority(KeyType::EcdsaP256).certificate_pem();
     let other = Authority::create(&Name::new("other"), KeyType::EcdsaP256, now()).unwrap().certificate_pem();

@@ -55,7 +55,7 @@ impl Shown {
 }
 
 #[test]
-fn nothing_secret_is_ever_shown() {
+fn secrets_never_appear_in_output_or_errors() {
     for key_type in [KeyType::Rsa2048, KeyType::EcdsaP256] {
         let mut shown = Shown::default();
         let bench = Bench::new();

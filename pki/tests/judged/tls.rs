@@ -115,7 +115,7 @@ fn handshake(client: &Arc<Live>, server: &Arc<Live>, at: Timestamp) -> Result<Bo
 
 /// S18.
 #[test]
-fn who_is_let_in_and_in_which_role() {
+fn handshake_enforces_usages_and_assigns_roles() {
     let bench = tree();
     for (client, server, expected) in [
         ("client", "server", Ok(Role::Operate)),
@@ -149,7 +149,7 @@ fn who_is_let_in_and_in_which_role() {
 }
 
 #[test]
-fn another_authority_is_refused_by_both_ends() {
+fn untrusted_ca_is_rejected_by_client_and_server() {
     let (ours, theirs) = (tree(), tree());
     let with = |bench: &Bench, stem, trusted: &Bench| {
         let files = IdentityFiles { authorities: vec![trusted.path("ca.crt")], ..files(bench, stem) };
@@ -168,7 +168,7 @@ fn another_authority_is_refused_by_both_ends() {
 }
 
 #[test]
-fn both_ends_read_the_clock() {
+fn client_and_server_check_validity_periods() {
     let bench = tree();
     let (client, server) = (live(&bench, "client"), live(&bench, "server"));
     let with = |client_at, server_at| {
@@ -190,7 +190,7 @@ fn both_ends_read_the_clock() {
 }
 
 #[test]
-fn a_client_without_a_certificate_and_a_server_of_another_name_are_refused() {
+fn missing_client_certificate_and_wrong_server_name_are_rejected() {
     let bench = tree();
     let server = Arc::new(server_config(&live(&bench, "server"), clock(now())).unwrap());
     let mut roots = rustls::RootCertStore::empty();
@@ -219,7 +219,7 @@ fn a_client_without_a_certificate_and_a_server_of_another_name_are_refused() {
 /// rustls exposes the peer certificate after the client has proved possession of its key, but before the handshake
 /// completes. The certificate must not grant a role yet.
 #[test]
-fn there_is_no_role_before_the_handshake_is_done() {
+fn peer_has_no_role_until_the_handshake_completes() {
     let bench = tree();
     let mut client = client_config(&live(&bench, "client"), clock(now())).unwrap();
     // Small enough that no TLS record holds both the end of `CertificateVerify` and all of `Finished`.
@@ -255,7 +255,7 @@ fn there_is_no_role_before_the_handshake_is_done() {
 }
 
 #[test]
-fn tls_1_3_is_preferred_and_1_2_is_spoken() {
+fn tls_1_3_is_preferred_and_1_2_is_supported() {
     let bench = tree();
     let server = Arc::new(server_config(&live(&bench, "server"), clock(now())).unwrap());
     let client = client_config(&live(&bench, "client"), clock(now())).unwrap();
@@ -283,7 +283,7 @@ fn tls_1_3_is_preferred_and_1_2_is_spoken() {
 }
 
 #[test]
-fn certificates_are_swapped_without_a_restart_or_a_broken_connection() {
+fn reload_swaps_certificates_without_dropping_connections() {
     let bench = tree();
     let (client_live, server_live) = (live(&bench, "client"), live(&bench, "server"));
     let client = Arc::new(client_config(&client_live, clock(now())).unwrap());
@@ -319,7 +319,7 @@ fn certificates_are_swapped_without_a_restart_or_a_broken_connection() {
 
 /// A resumed session would skip verification, so the server refuses resumption even if the client offers it.
 #[test]
-fn trust_that_is_withdrawn_ends_with_the_next_connection() {
+fn removed_ca_is_rejected_on_the_next_connection() {
     let (ours, theirs) = (tree(), tree());
     let mut both = files(&ours, "server");
     both.authorities.push(theirs.path("ca.crt"));
@@ -338,7 +338,7 @@ fn trust_that_is_withdrawn_ends_with_the_next_connection() {
 }
 
 #[test]
-fn throw_away_certificates_serve_one_connection_of_both_kinds() {
+fn throwaway_certificate_works_as_client_and_server() {
     let bench = Bench::new();
     let made = e2d_pki::Throwaway::make(now()).unwrap();
     bench.put("ca.crt", &made.authority);

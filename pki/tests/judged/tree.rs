@@ -17,7 +17,7 @@ fn reasons(outcome: &issue::Outcome) -> Vec<String> {
 /// Compares file names, modes, subjects, SANs and usages. The listing omits keys, serial numbers and fingerprints,
 /// which are random.
 #[test]
-fn the_golden_tree() {
+fn member_certificates_match_the_golden_file() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::Rsa2048);
     bench.issue(&authority, &leaf::etcd(&hosts(), KeyType::Rsa2048, Role::Operate), now());
@@ -71,7 +71,7 @@ fn openssl_accepts_each_leaf_for_its_uses_and_no_other() {
 }
 
 #[test]
-fn doing_it_again_does_nothing_until_a_third_of_the_life_is_left() {
+fn issuing_is_idempotent_until_a_third_of_the_lifetime_remains() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     let first = bench.issue(&authority, &leaves(), now());
@@ -91,7 +91,7 @@ fn doing_it_again_does_nothing_until_a_third_of_the_life_is_left() {
 }
 
 #[test]
-fn whatever_is_wrong_with_a_leaf_is_seen_and_mended() {
+fn each_leaf_defect_is_detected_and_repaired() {
     let stranger = Bench::new();
     let other = stranger.authority(KeyType::EcdsaP256);
     stranger.issue(&other, &leaves(), now());
@@ -183,7 +183,7 @@ fn a_version_1_certificate_is_replaced() {
 }
 
 #[test]
-fn what_cannot_be_looked_at_is_left_alone() {
+fn unreadable_files_are_not_replaced() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     std::fs::create_dir(bench.path("server.crt")).unwrap();
@@ -197,7 +197,7 @@ fn what_cannot_be_looked_at_is_left_alone() {
 }
 
 #[test]
-fn a_leaf_never_outlives_its_authority() {
+fn leaf_never_outlives_its_ca() {
     let bench = Bench::new();
     let authority = bench.authority(KeyType::EcdsaP256);
     let end = authority.certificate().validity.not_after;

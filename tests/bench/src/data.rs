@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn objects_are_json_of_one_size_and_no_two_are_alike() {
+    fn objects_are_distinct_json_of_equal_size() {
         let (one, other) = (value(1), value(2));
         serde_json::from_str::<serde_json::Value>(&one).unwrap();
         assert_eq!((one.len(), value(1)), (other.len(), one.clone()));

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_lost_is_the_time_behind_the_newest_that_came_back() {
+    fn loss_is_measured_from_the_last_restored_write() {
         let begun = Instant::now();
         let at = |ms| begun + Duration::from_millis(ms);
         let ack = |number| Ack { number, revision: number.cast_signed(), begun, at: at(number * 100) };

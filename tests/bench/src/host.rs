@@ -84,7 +84,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_of_memory_is_found_by_its_whole_name() {
+    fn memory_field_is_matched_by_its_full_name() {
         let text = "VmHWM:\t   9 kB\nVmRSS:\t   1234 kB\nRssAnon:\t 7 kB\n";
         assert_eq!(memory_kb(text, "VmRSS"), Some(1234));
         assert_eq!(memory_kb(text, "Vm"), None);

@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missed_goal_is_said_and_samples_are_counted() {
+    fn page_shows_missed_goals_and_sample_counts() {
         let page = render(&[record()]);
         assert!(page.contains("| [T1](#t1) | p95 ≤ 5 s | 12.5 s | **missed** |"), "{page}");
         assert!(page.contains("| e2d | 3 | 2.00 s | 12.5 s | 12.5 s |"), "{page}");
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_red_run_has_no_speed() {
+    fn failed_safety_check_marks_timings_invalid() {
         let page = render(&[Record { red: vec!["two clusters".into()], ..record() }]);
         assert!(page.contains("**Safety check failed; timings are invalid:** two clusters"), "{page}");
     }

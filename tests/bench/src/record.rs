@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn the_p95_is_a_sample_that_95_of_100_do_not_exceed() {
+    fn percentiles_use_the_nearest_rank() {
         let hundred: Vec<f64> = (1..=100).rev().map(f64::from).collect();
         assert_eq!(series(&hundred).p95(), Some(95.0));
         assert_eq!(series(&hundred).p99(), Some(99.0));
@@ -165,14 +165,14 @@ mod tests {
     }
 
     #[test]
-    fn the_median_of_two_is_between_them() {
+    fn median_of_an_even_count_averages_the_middle_samples() {
         assert_eq!(series(&[4.0, 1.0]).median(), Some(2.5));
         assert_eq!(series(&[9.0, 1.0, 2.0]).median(), Some(2.0));
         assert_eq!(series(&[]).median(), None);
     }
 
     #[test]
-    fn what_was_not_measured_is_not_met() {
+    fn missing_measurement_does_not_meet_the_goal() {
         assert!(!Verdict::at_most("fast", None, 1.0, "s").met);
         assert!(Verdict::at_most("fast", Some(1.0), 1.0, "s").met);
         assert!(!Verdict::at_most("fast", Some(1.01), 1.0, "s").met);

@@ -60,7 +60,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_line_tells_when_who_and_what() {
+    fn line_shows_elapsed_time_node_and_message() {
         let from: Timestamp = "2026-01-01T00:00:00Z".parse().unwrap();
         let log = r#"{"timestamp":"2026-01-01T00:00:01.5Z","level":"INFO","message":"acting","decision":"found","act":"start etcd"}"#;
         assert_eq!(read(2, log, from).unwrap().1, " 1.500 s  n2  acting; found; start etcd");

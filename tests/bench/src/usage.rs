@@ -59,7 +59,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn processor_time_is_read_behind_any_name() {
+    fn cpu_time_is_parsed_despite_parentheses_in_the_name() {
         let stat = "7 (a) b (c) S 1 7 7 0 -1 4194560 500 0 0 0 42 17 3 4 20 0 3 0 100 1000 200";
         assert_eq!((ticks(stat, OWN), ticks(stat, CHILDREN)), (Some(59), Some(7)));
         assert_eq!(ticks("7 (a", OWN), None);

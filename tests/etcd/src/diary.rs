@@ -71,7 +71,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_revision_that_goes_back_is_kept() {
+    fn repeated_revision_is_reported_as_a_regression() {
         let mut diary = Diary::default();
         for revision in [2, 3, 5] {
             let write = diary.begin();
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_no_archive_held_is_forgiven() {
+    fn only_writes_above_the_given_revision_may_be_lost() {
         let mut diary = Diary::default();
         for revision in [2, 3, 5] {
             let write = diary.begin();

@@ -121,7 +121,7 @@ fn play(etcds: &mut dyn Etcds) -> Result<Vec<String>> {
 /// The model gives the same results as the newest covered etcd version, and as the oldest too if all versions are
 /// covered.
 #[test]
-fn the_model_of_etcd_answers_as_etcd_does() -> Result<()> {
+fn simulated_etcd_matches_real_etcd() -> Result<()> {
     let modelled = play(&mut Simulated::new())?;
     let covered = EtcdVersion::covered()?;
     let oldest = covered.first().filter(|_| covered.len() == EtcdVersion::ALL.len());

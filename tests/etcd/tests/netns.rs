@@ -58,7 +58,7 @@ fn gate() -> LogGate {
 /// and then together, and then lose one disk and finally every disk. No acknowledged write is lost while a quorum of
 /// disks survives, and the restored revision is above any that a client has seen.
 #[test]
-fn three_nodes_form_heal_and_come_back() -> Result<()> {
+fn three_nodes_form_heal_and_restore() -> Result<()> {
     for version in EtcdVersion::covered()? {
         form_heal_and_come_back(Setup::new("three_nodes", 3).version(version))
             .with_context(|| format!("on etcd {version}"))?;
@@ -69,7 +69,7 @@ fn three_nodes_form_heal_and_come_back() -> Result<()> {
 /// Runs the bootstrap, power loss and restore scenario with TLS, on the oldest covered etcd, which has the fewest
 /// flags. Peers, clients and the gated etcd during a restore all use TLS.
 #[test]
-fn three_nodes_with_keys_form_heal_and_come_back() -> Result<()> {
+fn three_nodes_with_tls_form_heal_and_restore() -> Result<()> {
     let version = *EtcdVersion::covered()?.first().context("no version is covered")?;
     form_heal_and_come_back(Setup::new("three_with_keys", 3).version(version).with_keys())
 }
@@ -144,7 +144,7 @@ fn two_of_three_wait_for_the_third() -> Result<()> {
 /// S2 S3 S6 S21: with two of three disks lost, no older backup replaces the survivor's newer data, and the status
 /// explains the wait. When one of the lost disks returns, no write is missing.
 #[test]
-fn a_lone_survivor_is_not_overruled_by_the_store() -> Result<()> {
+fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     let mut cluster = Cluster::new("lone_survivor", EtcdVersion::DEFAULT, 3)?;
     cluster.start_all()?;
     cluster.is_whole("at birth")?;

@@ -30,12 +30,6 @@ impl Network {
         !self.cut.contains(&(from, to)) && !self.no_raft.contains(&from) && !self.no_raft.contains(&to)
     }
 
-    /// Returns whether every link works, without packet loss.
-    #[must_use]
-    pub fn is_whole(&self) -> bool {
-        self.cut.is_empty() && self.no_gossip.is_empty() && self.no_raft.is_empty() && self.loss == 0
-    }
-
     /// Drops all gossip traffic to and from a host.
     pub fn block_gossip(&mut self, host: usize, now: Moment) {
         self.no_gossip.insert(host);

@@ -4,8 +4,8 @@
 //! the seed, the test finds and prints another (`--success-output final`).
 #![cfg(test)]
 
-use e2d_sim::faults::stories::{self, Story};
-use e2d_sim::invariants::comes_back::End;
+use e2d_sim::faults::stories::{self, Scenario};
+use e2d_sim::invariants::comes_back::Verdict;
 use e2d_sim::mutants::Mutant;
 use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
@@ -21,8 +21,8 @@ fn caught(mutant: Mutant, promises: &[&str], known: u64) {
     let told = |why: &str| promises.iter().any(|promise| why.split([' ', ':']).next() == Some(promise));
     let mut seeds = std::iter::once(known).chain((0..WORLDS).filter(|seed| *seed != known));
     let found = seeds.find(|seed| match run_setup(Setup::new(*seed, Some(mutant)), false).end {
-        End::Broken(why) => told(&why),
-        End::Healed | End::Person(_) => false,
+        Verdict::Broken(why) => told(&why),
+        Verdict::Healed | Verdict::Person(_) => false,
     });
     let seed = found.unwrap_or_else(|| panic!("{mutant:?} was not caught in {WORLDS} worlds"));
     if seed != known {
@@ -39,7 +39,7 @@ macro_rules! caught {
 
         /// A new entry in `Mutant::ALL` needs a line in the table below.
         #[test]
-        fn every_known_bug_has_its_test() {
+        fn every_mutant_has_a_test() {
             let tested = [$(Mutant::$mutant),+];
             for (mutant, _) in Mutant::ALL {
                 assert!(tested.contains(&mutant), "{mutant:?}");
@@ -49,65 +49,65 @@ macro_rules! caught {
 }
 
 caught! {
-    unconditional_write: UnconditionalWrite breaks S2 | S13, seed 0;
-    restore_on_silence: RestoreOnSilence breaks S3, seed 0;
-    constant_token: ConstantToken breaks S16, seed 0;
-    no_gate: NoGate breaks S1 | S9, seed 455;
-    no_record_limit: NoRecordLimit breaks S3, seed 0;
-    address_is_identity: AddressIsIdentity breaks S11, seed 1;
-    unseal_any_time: UnsealAnyTime breaks S3, seed 20;
-    empty_on_store_error: EmptyOnStoreError breaks S2, seed 0;
-    timeout_is_success: TimeoutIsSuccess breaks S13, seed 0;
-    newest_archive_each: NewestArchiveEach breaks S7, seed 9;
-    vows_fall: VowsFall breaks S1 | S13, seed 61;
-    vows_part: VowsPart breaks S1 | S13, seed 4;
-    failed_restore_starts_empty: FailedRestoreStartsEmpty breaks S7, seed 1;
-    failed_restore_starts_old: FailedRestoreStartsOld breaks S7, seed 1;
-    restart_restores: RestartRestores breaks S13, seed 0;
-    self_destruct: SelfDestruct breaks S4, seed 1;
-    data_first: DataFirst breaks S6, seed 0;
-    pointer_first: PointerFirst breaks S15, seed 4;
-    nothing_verified: NothingVerified breaks S15, seed 1;
-    unfenced_writer: UnfencedWriter breaks S16, seed 0;
-    edits_bypass_raft: EditsBypassRaft breaks S7 | S8, seed 1;
-    no_bump: NoBump breaks S9, seed 1;
-    all_visible_found: AllVisibleFound breaks S13, seed 14;
-    stale_words: StaleWords breaks S13, seed 1;
-    late_eviction: LateEviction breaks S12, seed 12;
-    join_as_voter: JoinAsVoter breaks S10, seed 0;
-    removed_stays_down: RemovedStaysDown breaks S13, seed 4;
-    status_sticks: StatusSticks breaks S13, seed 24;
-    every_member_needed: EveryMemberNeeded breaks S13, seed 0;
-    suspects_forgotten: SuspectsForgotten breaks S13, seed 0;
-    gossip_is_health: GossipIsHealth breaks S12, seed 3;
-    etcd_is_health: EtcdIsHealth breaks S12, seed 2;
-    torn_restore_starts: TornRestoreStarts breaks S7, seed 2;
-    many_changes: ManyChanges breaks S5, seed 0;
-    lone_vote: LoneVote breaks S3, seed 72;
-    committed_alone: CommittedAlone breaks S3, seed 7;
-    outlived_counts: OutlivedCounts breaks S3, seed 14;
-    age_alone: AgeAlone breaks S14, seed 15;
-    absence_is_death: AbsenceIsDeath breaks S1 | S3, seed 0;
-    stopped_is_death: StoppedIsDeath breaks S3, seed 1;
-    leader_hash_wins: LeaderHashWins breaks S6 | S12, seed 0;
-    restore_forgets_size: RestoreForgetsSize breaks resize, seed 0;
-    drained_rejoins: DrainedRejoins breaks resize, seed 18;
-    upgrade_skips_snapshot: UpgradeSkipsSnapshot breaks S15, seed 0;
-    divergence_ignored: DivergenceIgnored breaks S13, seed 0;
-    higher_revision_wins: HigherRevisionWins breaks S3, seed 0;
-    address_is_proof: AddressIsProof breaks S1, seed 0;
-    members_never_answer: MembersNeverAnswer breaks S1, seed 1;
-    fencing_discards_writes: FencingDiscardsWrites breaks S16, seed 2;
-    store_ignored_after_start: StoreIgnoredAfterStart breaks S16, seed 0;
-    termination_skips_turns: TerminationSkipsTurns breaks S4, seed 0;
+    catches_lineage_write_without_compare_and_swap: UnconditionalWrite breaks S2 | S13, seed 0;
+    catches_restore_while_members_are_only_unreachable: RestoreOnSilence breaks S3, seed 0;
+    catches_cluster_token_reused_across_epochs: ConstantToken breaks S16, seed 0;
+    catches_serving_before_the_epoch_is_live: NoGate breaks S1 | S9, seed 455;
+    catches_replacement_with_an_outdated_member_list: NoRecordLimit breaks S3, seed 0;
+    catches_member_id_reused_on_an_empty_disk: AddressIsIdentity breaks S11, seed 1;
+    catches_unsealing_without_reading_the_store: UnsealAnyTime breaks S3, seed 20;
+    catches_store_error_treated_as_no_store: EmptyOnStoreError breaks S2, seed 0;
+    catches_write_timeout_treated_as_success: TimeoutIsSuccess breaks S13, seed 0;
+    catches_members_restoring_different_snapshots: NewestArchiveEach breaks S7, seed 9;
+    catches_bootstrap_vote_for_an_earlier_round: VowsFall breaks S1 | S13, seed 61;
+    catches_disjoint_bootstrap_votes: VowsPart breaks S1 | S13, seed 4;
+    catches_empty_start_after_failed_restore: FailedRestoreStartsEmpty breaks S7, seed 1;
+    catches_old_data_after_failed_restore: FailedRestoreStartsOld breaks S7, seed 1;
+    catches_restore_after_a_full_restart: RestartRestores breaks S13, seed 0;
+    catches_data_discarded_after_a_slow_start: SelfDestruct breaks S4, seed 1;
+    catches_quarantine_before_the_node_id_is_retired: DataFirst breaks S6, seed 0;
+    catches_snapshot_listed_before_it_is_complete: PointerFirst breaks S15, seed 4;
+    catches_restore_without_verification: NothingVerified breaks S15, seed 1;
+    catches_backup_written_into_a_newer_epoch: UnfencedWriter breaks S16, seed 0;
+    catches_keyspace_edit_that_bypasses_raft: EditsBypassRaft breaks S7 | S8, seed 1;
+    catches_restore_without_a_revision_bump: NoBump breaks S9, seed 1;
+    catches_too_many_initial_members: AllVisibleFound breaks S13, seed 14;
+    catches_stale_node_state_overriding_a_newer_one: StaleWords breaks S13, seed 1;
+    catches_delayed_removal_of_the_wrong_member: LateEviction breaks S12, seed 12;
+    catches_joining_as_a_voter: JoinAsVoter breaks S10, seed 0;
+    catches_removed_member_that_never_rejoins: RemovedStaysDown breaks S13, seed 4;
+    catches_former_member_gossiping_that_it_is_one: StatusSticks breaks S13, seed 24;
+    catches_restart_that_waits_for_every_member: EveryMemberNeeded breaks S13, seed 0;
+    catches_dead_member_forgotten_after_a_flap: SuspectsForgotten breaks S13, seed 0;
+    catches_removal_on_gossip_failure_alone: GossipIsHealth breaks S12, seed 3;
+    catches_removal_on_raft_failure_alone: EtcdIsHealth breaks S12, seed 2;
+    catches_start_on_a_partial_restore: TornRestoreStarts breaks S7, seed 2;
+    catches_concurrent_membership_changes: ManyChanges breaks S5, seed 0;
+    catches_one_sealed_disk_counted_as_a_majority: LoneVote breaks S3, seed 72;
+    catches_final_snapshot_without_uncommitted_entries: CommittedAlone breaks S3, seed 7;
+    catches_restore_from_a_superseded_final_snapshot: OutlivedCounts breaks S3, seed 14;
+    catches_pruning_by_age_alone: AgeAlone breaks S14, seed 15;
+    catches_unlisted_instance_treated_as_terminated: AbsenceIsDeath breaks S1 | S3, seed 0;
+    catches_stopped_instance_treated_as_terminated: StoppedIsDeath breaks S3, seed 1;
+    catches_diverged_leader_overruling_the_majority: LeaderHashWins breaks S6 | S12, seed 0;
+    catches_restore_that_ignores_the_stored_size: RestoreForgetsSize breaks resize, seed 0;
+    catches_drained_node_rejoining: DrainedRejoins breaks resize, seed 18;
+    catches_upgrade_without_a_snapshot: UpgradeSkipsSnapshot breaks S15, seed 0;
+    catches_ignored_hash_mismatch: DivergenceIgnored breaks S13, seed 0;
+    catches_survivor_overriding_the_deltas: HigherRevisionWins breaks S3, seed 0;
+    catches_restore_without_a_challenge: AddressIsProof breaks S1, seed 0;
+    catches_members_ignoring_challenges: MembersNeverAnswer breaks S1, seed 1;
+    catches_fencing_that_discards_writes: FencingDiscardsWrites breaks S16, seed 2;
+    catches_member_that_never_reads_the_store: StoreIgnoredAfterStart breaks S16, seed 0;
+    catches_terminations_that_skip_their_turn: TerminationSkipsTurns breaks S4, seed 0;
 }
 
 #[test]
-fn the_stories_pass_without_a_bug() {
-    for story in stories::ALL.into_iter().filter(|story| *story != Story::Any) {
+fn scenarios_pass_without_a_mutant() {
+    for story in stories::ALL.into_iter().filter(|story| *story != Scenario::Any) {
         for seed in 0..SOUND {
             let end = run_setup(story.stage(Setup::new(seed, None)), false).end;
-            assert!(!matches!(end, End::Broken(_)), "{story:?}, seed {seed}: {end:?}");
+            assert!(!matches!(end, Verdict::Broken(_)), "{story:?}, seed {seed}: {end:?}");
         }
     }
 }
@@ -116,9 +116,9 @@ fn the_stories_pass_without_a_bug() {
 #[test]
 fn diverged_members_are_resynced() {
     for seed in SOUND..SOUND + 20 {
-        let setup = Story::Divergence.stage(Setup::new(seed, None));
+        let setup = Scenario::Divergence.stage(Setup::new(seed, None));
         let outcome = run_setup(setup, false);
         let diverged = setup.size / 2;
-        assert_eq!((outcome.end, outcome.quarantined, outcome.restores), (End::Healed, diverged, 0), "seed {seed}");
+        assert_eq!((outcome.end, outcome.quarantined, outcome.restores), (Verdict::Healed, diverged, 0), "seed {seed}");
     }
 }

@@ -7,7 +7,7 @@ use e2d_sim::setup::Setup;
 
 /// A seed must produce the same events on every run, or a failure could not be reproduced.
 #[test]
-fn a_seed_repeats_to_the_event() {
+fn same_seed_produces_the_same_digest() {
     for seed in 0..10 {
         let digest = || run_setup(Setup::new(seed, None), false).digest;
         assert_eq!(digest(), digest(), "seed {seed}");
@@ -15,7 +15,7 @@ fn a_seed_repeats_to_the_event() {
 }
 
 #[test]
-fn seeds_that_once_failed_pass() {
+fn regression_seeds_pass() {
     let lines = include_str!("../seeds.txt").lines().filter(|line| !line.starts_with('#'));
     for line in lines {
         let (seed, lesson) = line.split_once(' ').unwrap_or((line, ""));

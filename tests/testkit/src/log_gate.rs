@@ -135,14 +135,14 @@ plain text with ERROR in it
 "#;
 
     #[test]
-    fn what_was_not_announced_is_named_once() {
+    fn each_unexpected_message_is_reported_once() {
         let complaints = LogGate::new().scan("n1.log".into(), LOG);
         let seen: Vec<_> = complaints.iter().map(|c| (c.level.as_str(), c.message.as_str(), c.times, c.line)).collect();
         assert_eq!(seen, [("WARN", "peer is silent", 2, 3), ("ERROR", "no archive can be read", 1, 5)]);
     }
 
     #[test]
-    fn an_announced_message_passes_whatever_its_fields() {
+    fn allowed_message_passes_regardless_of_its_fields() {
         let gate = LogGate::new().allow("peer is silent", "it was killed");
         let complaints = gate.scan("n1.log".into(), LOG);
         assert_eq!(complaints.iter().map(|c| c.message.as_str()).collect::<Vec<_>>(), ["no archive can be read"]);
@@ -158,7 +158,7 @@ plain text with ERROR in it
     }
 
     #[test]
-    fn a_panic_can_hide_nowhere() {
+    fn plain_text_panic_is_reported() {
         let text = "thread 'tokio-runtime-worker' (12) panicked at e2d/core/src/plan.rs:7:9:\nindex out of bounds";
         let complaints = LogGate::new().scan("n1.log".into(), text);
         assert_eq!((complaints.len(), complaints[0].level.as_str()), (1, "PANIC"));
@@ -170,7 +170,7 @@ plain text with ERROR in it
     }
 
     #[test]
-    fn hostile_lines_are_cut() {
+    fn long_lines_are_truncated() {
         let line = format!(r#"{{"level":"ERROR","fields":{{"message":"{}"}}}}"#, "x".repeat(100_000));
         assert_eq!(LogGate::new().scan("n1.log".into(), &line)[0].text.chars().count(), LONGEST_LINE);
     }

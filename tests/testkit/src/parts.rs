@@ -169,7 +169,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn versions_come_from_a_list() {
+    fn version_list_is_parsed() {
         assert_eq!(EtcdVersion::list("3.7, 3.4,").unwrap(), [EtcdVersion::V3_7, EtcdVersion::V3_4]);
         let error = EtcdVersion::list("3.4,2.3").unwrap_err().to_string();
         assert_eq!(error, "\"2.3\" is not a version of etcd: expected 3.4, 3.5, 3.6 or 3.7");
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn e2d_stands_beside_the_tests() {
+    fn e2d_is_found_in_the_target_directory() {
         assert_eq!(beside("/t/debug/deps/netns-1f".into()), Some("/t/debug/e2d".into()));
         assert_eq!(beside("/t/debug/netns".into()), None);
     }

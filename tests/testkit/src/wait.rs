@@ -66,7 +66,7 @@ mod tests {
     use std::convert::Infallible;
 
     #[test]
-    fn the_first_answer_is_returned() {
+    fn first_ok_result_is_returned() {
         let mut looks = 0;
         let answer = wait_for(Duration::from_mins(1), "three looks", || {
             looks += 1;
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_timeout_tells_what_was_awaited_and_what_was_seen() {
+    fn timeout_error_has_the_condition_and_last_status() {
         let mut looks = 0;
         let error = wait_for::<(), _>(Duration::from_millis(20), "the moon", || {
             looks += 1;
@@ -88,12 +88,12 @@ mod tests {
     }
 
     #[test]
-    fn a_predicate_that_holds_at_once_needs_no_time() {
+    fn probe_runs_once_with_a_zero_timeout() {
         assert_eq!(wait_for(Duration::ZERO, "nothing", || Ok::<_, Infallible>(7)).unwrap(), 7);
     }
 
     #[tokio::test]
-    async fn a_probe_that_hangs_is_cut_off() {
+    async fn hanging_async_probe_is_cancelled() {
         let mut looks = 0;
         let error = wait_for_async::<(), _>(Duration::from_millis(20), "an answer", async || {
             looks += 1;
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn an_async_answer_is_returned() {
+    async fn async_ok_result_is_returned() {
         let mut looks = 0;
         let answer = wait_for_async(Duration::from_mins(1), "two looks", async || {
             looks += 1;

@@ -67,7 +67,7 @@ fn a_one_way_cut_leaves_the_other_way_open() -> Result<()> {
 }
 
 #[test]
-fn a_port_is_cut_alone_and_one_way_only_if_asked() -> Result<()> {
+fn port_cut_affects_only_that_port_and_direction() -> Result<()> {
     let network = Network::new(2)?;
     let (one, two) = (socket(&network, 1, PORT)?, socket(&network, 2, PORT)?);
     let other = socket(&network, 2, OTHER_PORT)?;
@@ -86,7 +86,7 @@ fn a_port_is_cut_alone_and_one_way_only_if_asked() -> Result<()> {
 }
 
 #[test]
-fn an_isolated_machine_is_still_seen_from_the_hub() -> Result<()> {
+fn isolated_machine_is_still_reachable_from_the_hub() -> Result<()> {
     let network = Network::new(3)?;
     let (one, two, three) = (socket(&network, 1, PORT)?, socket(&network, 2, PORT)?, socket(&network, 3, PORT)?);
     let hub = socket(&network, Network::HUB, PORT)?;
@@ -102,7 +102,7 @@ fn an_isolated_machine_is_still_seen_from_the_hub() -> Result<()> {
 }
 
 #[test]
-fn a_command_runs_on_its_machine() -> Result<()> {
+fn command_runs_in_its_namespace() -> Result<()> {
     let network = Network::new(1)?;
     let output = network.node(1).command("ip").args(["-o", "-4", "addr"]).output()?;
     let text = String::from_utf8(output.stdout)?;
@@ -123,7 +123,7 @@ fn own_network() -> Result<String> {
 }
 
 #[test]
-fn this_machines_own_network_is_never_touched() -> Result<()> {
+fn host_network_is_never_changed() -> Result<()> {
     let before = own_network()?;
     let network = Network::new(2)?;
     network.cut(1, 2)?;
@@ -168,7 +168,7 @@ fn enters(pid: u32) -> Result<()> {
 }
 
 #[test]
-fn what_a_killed_test_left_is_swept() -> Result<()> {
+fn namespaces_of_a_killed_test_are_swept() -> Result<()> {
     // Keep the owner alive until setup is complete, because concurrent tests also sweep.
     let mut test = Command::new("sleep").arg("600").spawn()?;
     let stale = format!("e2d{}-1-hub", test.id());
@@ -191,7 +191,7 @@ fn what_a_killed_test_left_is_swept() -> Result<()> {
 }
 
 #[test]
-fn a_process_of_a_machine_is_reached_from_the_hub_only_by_its_address() -> Result<()> {
+fn hub_connects_to_a_machine_from_the_hub_address() -> Result<()> {
     let scratch = Scratch::new("reached")?;
     let network = Network::new(1)?;
     let listener = network.node(1).inside(|| std::net::TcpListener::bind("10.77.0.1:2379"))??;

@@ -41,7 +41,7 @@ fn a_killed_process_is_gone_and_cannot_be_killed_twice() -> Result<()> {
 }
 
 #[test]
-fn a_frozen_process_goes_on_when_it_is_thawed() -> Result<()> {
+fn frozen_process_resumes_when_thawed() -> Result<()> {
     let scratch = Scratch::new("frozen")?;
     let mut process = scratch.spawn("n1", &mut shell("exec sleep 600"))?;
     process.freeze()?;
@@ -54,7 +54,7 @@ fn a_frozen_process_goes_on_when_it_is_thawed() -> Result<()> {
 }
 
 #[test]
-fn a_restarted_process_goes_on_in_the_same_log() -> Result<()> {
+fn restarted_process_appends_to_the_same_log() -> Result<()> {
     let scratch = Scratch::new("log")?;
     for line in ["one", "two >&2"] {
         scratch.spawn("n1", &mut shell(&format!("echo {line}")))?.wait(DEADLINE)?;
@@ -65,7 +65,7 @@ fn a_restarted_process_goes_on_in_the_same_log() -> Result<()> {
 }
 
 #[test]
-fn a_process_ends_with_its_value() -> Result<()> {
+fn dropping_a_process_kills_it() -> Result<()> {
     let scratch = Scratch::new("drop")?;
     let process = scratch.spawn("n1", &mut shell("exec sleep 600"))?;
     let proc = format!("/proc/{}", process.pid());
@@ -75,7 +75,7 @@ fn a_process_ends_with_its_value() -> Result<()> {
 }
 
 #[test]
-fn a_wait_for_its_end_tells_its_last_line() -> Result<()> {
+fn wait_timeout_reports_the_last_log_line() -> Result<()> {
     let scratch = Scratch::new("wait")?;
     let mut process = scratch.spawn("n1", &mut shell("echo still busy; exec sleep 600"))?;
     wait_for(DEADLINE, "its line", || if process.log()?.is_empty() { bail!("no line") } else { Ok(()) })?;
@@ -85,7 +85,7 @@ fn a_wait_for_its_end_tells_its_last_line() -> Result<()> {
 }
 
 #[test]
-fn a_missing_program_is_named() -> Result<()> {
+fn spawn_error_names_the_missing_binary() -> Result<()> {
     let scratch = Scratch::new("missing")?;
     let error = scratch.spawn("n1", &mut Command::new("/nowhere/e2d")).unwrap_err().to_string();
     assert!(error.starts_with("cannot start n1") && error.contains("/nowhere/e2d"), "{error}");
@@ -93,7 +93,7 @@ fn a_missing_program_is_named() -> Result<()> {
 }
 
 #[test]
-fn an_unannounced_warning_fails_a_test_that_went_well_and_keeps_its_folder() -> Result<()> {
+fn unexpected_warning_fails_the_test_and_keeps_its_directory() -> Result<()> {
     let warning = r#"{"level":"WARN","fields":{"message":"peer is silent"}}"#;
     let scratch = Scratch::new("gate")?;
     let folder = scratch.path().to_owned();

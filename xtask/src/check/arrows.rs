@@ -90,7 +90,7 @@ mod tests {
     use crate::workspace::Dependency;
 
     #[test]
-    fn arrows_point_down() {
+    fn only_dependencies_on_lower_layers_are_allowed() {
         let allowed = [
             ("e2d/gossip", "e2d/core"),
             ("e2d/aws", "e2d/backup"),
@@ -119,14 +119,14 @@ mod tests {
     }
 
     #[test]
-    fn tests_of_what_ships_may_use_the_test_kit_alone() {
+    fn shipped_crates_may_dev_depend_only_on_the_test_kit() {
         assert_eq!(judge("e2d/etcd", "tests/testkit", true), Ok(()));
         assert!(judge("e2d/etcd", "tests/sim", true).is_err());
         assert!(judge("e2d/etcd", "e2d/gossip", true).is_err());
     }
 
     #[test]
-    fn a_wrong_line_in_a_manifest_is_found() {
+    fn a_forbidden_dependency_is_reported_with_its_manifest() {
         let package = |dependency: Dependency| Package {
             name: "e2d-core".into(),
             manifest_path: "/r/e2d/core/Cargo.toml".into(),

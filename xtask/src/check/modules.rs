@@ -22,7 +22,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn modules_say_what_they_are_for_and_bear_their_name() {
+    fn mod_rs_and_a_missing_module_comment_are_reported() {
         let tree = Tree::of(&[
             ("a/src/lib.rs", "//! Good.\n"),
             ("a/src/plan/mod.rs", "//! Misnamed.\n"),

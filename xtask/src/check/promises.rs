@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_is_shown_by_its_row_or_its_heading() {
+    fn a_test_covers_the_guarantees_of_its_row_or_heading() {
         let by_heading = "## S1 One cluster\n\n| test | how |\n| `tests/sim/tests/birth.rs::one_cluster` | SIM |\n";
         assert_eq!(found(&(by_heading.to_owned() + &rest(&[1]))), [""; 0]);
         let by_table = "| S3 | `tests/sim/tests/birth.rs::three` |\n";
@@ -112,14 +112,14 @@ mod tests {
     }
 
     #[test]
-    fn a_promise_without_a_test_is_named() {
+    fn a_guarantee_without_a_test_is_reported() {
         let mentioned_only = "| S4 | never below quorum | no test |\n";
         let expected = "tests/README.md: S4 has no test and is not listed under \"Untested\"";
         assert_eq!(found(&(mentioned_only.to_owned() + &rest(&[4]))), [expected]);
     }
 
     #[test]
-    fn a_test_that_does_not_exist_is_named() {
+    fn a_nonexistent_test_is_reported() {
         let document = "| S1 | `tests/sim/tests/birth.rs::one` |\n| S1 | `tests/gone.rs::one_cluster` |\n";
         let expected = [
             "tests/README.md:1: tests/sim/tests/birth.rs has no `fn one`",
@@ -129,7 +129,7 @@ mod tests {
     }
 
     #[test]
-    fn a_missing_document_is_one_clear_finding() {
+    fn a_missing_test_matrix_yields_one_finding() {
         let found = check(&Tree::default());
         assert_eq!(found.len(), 1);
         assert!(found[0].to_string().starts_with("tests/README.md: is missing"));

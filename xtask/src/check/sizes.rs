@@ -69,7 +69,7 @@ mod tests {
     }
 
     #[test]
-    fn tests_do_not_count_wherever_they_stand() {
+    fn test_items_do_not_count_at_any_position() {
         let text = "//! One.\nfn two() {}\n#[cfg(test)]\nmod tests {\n    fn not() {\n    }\n}\nfn three() {\n}\n";
         assert_eq!(lines_without_tests(text), 4);
         assert_eq!(lines_without_tests("//! One.\n#[cfg(test)]\nmod tests;\nfn two() {}\n"), 2);

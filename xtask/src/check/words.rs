@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_word_is_found_where_it_stands() {
+    fn each_forbidden_string_is_reported_with_its_line() {
         for (word, _) in FORBIDDEN {
             let text = format!("fine\n    x({word}\n");
             let found = check(&Tree::of(&[("e2d/core/src/plan.rs", &text)]));
@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn a_part_of_another_word_is_none() {
+    fn parts_of_longer_words_and_paths_do_not_match() {
         for line in ["MASTODON", "0xXXXX0", "let todo = 1;", "/net/work/x", "a/work/b", "framework/x", "#[ignored]x"] {
             let found = check(&Tree::of(&[("a.rs", line)]));
             assert_eq!(found, [], "{line}");
@@ -84,7 +84,7 @@ mod tests {
     }
 
     #[test]
-    fn an_exception_holds_for_its_file_and_word_alone() {
+    fn an_exception_applies_only_to_its_file_and_string() {
         let exceptions = [("a.rs", "TODO", "it is quoted")];
         let file = |path: &str| SourceFile { path: path.into(), text: "TODO FIXME".into() };
         assert_eq!(judge(&file("a.rs"), &exceptions).len(), 1);
@@ -92,7 +92,7 @@ mod tests {
     }
 
     #[test]
-    fn it_does_not_find_itself() {
+    fn this_file_and_lock_files_are_exempt() {
         let own = Tree::of(&[("xtask/src/check/words.rs", "TODO"), ("tests/parts/etcd-3.6/go.sum", "TODO")]);
         assert_eq!(check(&own), []);
     }

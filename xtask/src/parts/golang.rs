@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_was_begun_and_not_ended_is_made_again() {
+    fn an_interrupted_build_runs_again() {
         let scratch = tempfile::tempdir().unwrap();
         let folder = Utf8Path::from_path(scratch.path()).unwrap();
         let times = std::cell::Cell::new(0);
@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_folder_was_made_from_changes_with_any_of_it() {
+    fn build_inputs_change_with_the_go_version_and_go_sum() {
         let folder = tempfile::tempdir().unwrap();
         let source = Utf8Path::from_path(folder.path()).unwrap();
         let write = |name: &str, text: &str| fs_err::write(source.join(name), text).unwrap();

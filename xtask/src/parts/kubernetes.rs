@@ -66,7 +66,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_version_is_that_of_the_module() {
+    fn the_version_is_read_from_go_mod() {
         let modules =
             "replace (\n\tk8s.io/api => k8s.io/api v0.36.3\n)\nrequire (\n\tk8s.io/kubernetes v1.36.3 // indirect\n)\n";
         assert_eq!(version(modules), Some("1.36.3"));

@@ -243,7 +243,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_servers_on_the_folder_are_found() {
+    fn only_servers_that_use_the_directory_match() {
         let folder = Utf8Path::new("/t/up/n1");
         for line in [
             "/p/etcd\0--data-dir=/t/up/n1\0--name=x\0",

@@ -75,7 +75,7 @@ mod tests {
     use serde_json::json;
 
     #[test]
-    fn what_is_not_known_is_a_dash() {
+    fn unknown_values_are_rendered_as_a_dash() {
         let status = json!({ "phase": "member", "role": "voter", "waits": ["all\nis well"] });
         let up = Row {
             name: "n1",

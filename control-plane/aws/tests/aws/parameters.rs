@@ -42,14 +42,14 @@ async fn keeps_its_promises(vault: Arc<dyn Vault>) -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_folder_keeps_its_promises() -> Result<()> {
+async fn directory_store_meets_the_contract() -> Result<()> {
     let scratch = Scratch::new("vault")?;
     keeps_its_promises(Arc::new(Folder(scratch.path().join("vault")))).await?;
     scratch.passed(&LogGate::new())
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn parameters_in_moto_keep_their_promises() -> Result<()> {
+async fn parameter_store_meets_the_contract() -> Result<()> {
     let scratch = Scratch::new("parameters")?;
     let moto = S3Server::moto(&scratch)?;
     let config = config(&moto.endpoint()).await;

@@ -89,7 +89,7 @@ fn other_zones_and_transfers_are_refused() {
 }
 
 #[test]
-fn nothing_is_denied_before_the_first_sync() {
+fn unknown_names_are_servfail_before_the_first_sync() {
     let mut zones = unsynced();
     zones.services = Services::new([("db", &["10.1.0.1:80".parse().unwrap()][..]), ("down", &[])], false);
     let unknown =
@@ -99,7 +99,7 @@ fn nothing_is_denied_before_the_first_sync() {
 }
 
 #[test]
-fn a_failed_watch_keeps_known_nodes_and_denies_no_others() {
+fn stale_zone_serves_known_nodes_and_servfails_others() {
     let mut zones = zones(0);
     zones.nodes.as_mut().unwrap().mark_stale();
     check(&zones, &[("A a.node.prod.test", "30 10.0.0.1"), ("A b.node.prod.test", "ServFail")]);

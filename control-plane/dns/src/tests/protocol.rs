@@ -57,7 +57,7 @@ fn unsupported_requests_get_their_response_code() {
 }
 
 #[test]
-fn damaged_queries_cause_no_panic_and_no_reply_loop() {
+fn corrupt_queries_cause_no_panic_and_no_reply_loop() {
     let zones = zones(0);
     for question in ["SRV db.service.prod.test", "PTR 1.0.0.10.in-addr.arpa"] {
         let valid = query(question).set_edns(edns(512)).to_vec().unwrap();

@@ -19,7 +19,7 @@ fn large_query() -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn the_relay_passes_responses_and_survives_its_server() {
+async fn relay_forwards_responses_and_survives_upstream_failure() {
     for transport in [Udp, Tcp] {
         let ((upstream, server), (address, listener)) = (bind(transport).await, bind(transport).await);
         let server = tokio::spawn(server.serve(watch::channel(zones(100)).1));
@@ -36,7 +36,7 @@ async fn the_relay_passes_responses_and_survives_its_server() {
 }
 
 #[tokio::test]
-async fn the_oldest_connection_makes_way_at_the_limit() {
+async fn oldest_connection_is_closed_at_the_limit() {
     let (address, server) = bind(Tcp).await;
     tokio::spawn(server.serve(watch::channel(zones(1)).1));
     let is_served = async |stream: &mut TcpStream| {

@@ -123,7 +123,7 @@ fn a_missing_certificate_is_issued_and_an_unreadable_one_is_kept() {
 }
 
 #[test]
-fn more_may_be_said_but_not_less() {
+fn rbac_is_patched_only_if_a_desired_field_differs() {
     let observed = json!({"a": [{"b": 1, "c": 2}], "d": 3});
     let plan = |desired: &Value| rbac(vec![(desired.clone(), Some(observed.clone()))]);
     for desired in [json!({}), json!({"d": 3}), json!({"a": [{"b": 1}]})] {

@@ -133,7 +133,7 @@ fn a_cluster_that_was_scaled_up_again_gets_a_new_snapshot() {
 }
 
 #[test]
-fn data_without_our_stacks_is_never_deleted() {
+fn data_not_owned_by_the_stacks_is_never_deleted() {
     assert_eq!(plan(&Observed::default(), Mode::DeleteBackups).unwrap(), []);
     let renamed = Observed { bucket: "other".into(), has_bucket: false, ..running() };
     assert_eq!(refusal(&renamed, Mode::DeleteBackups), Some(Code::BucketNotManaged));

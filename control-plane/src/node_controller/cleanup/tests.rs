@@ -54,7 +54,7 @@ fn a_listing_is_ignored_unless_it_shows_this_instance_running() {
 }
 
 #[test]
-fn an_instance_that_reappears_restarts_the_count() {
+fn an_instance_that_reappears_restarts_the_absence_timer() {
     let (start, nodes, mut history) = (Instant::now(), nodes(false), History::default());
     let steps = [(0, true, 0), (1, false, 0), (9, true, 0), (12, false, 0), (21, false, 0), (22, false, 1)];
     for (minute, is_listed, expected) in steps {

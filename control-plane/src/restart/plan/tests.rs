@@ -108,7 +108,7 @@ fn a_single_controller_restarts_despite_a_refused_lease() {
 }
 
 #[test]
-fn a_cluster_spares_one_where_all_others_serve() {
+fn all_other_members_must_be_serving() {
     let with = |third| status(&[1, 2, 3], &[third, (1, true, "open")]);
     assert_eq!(serving_peers(&status(&[2], &[]), true), Ok(Vec::new()));
     assert_eq!(serving_peers(&with((3, true, "open")), true).unwrap(), ["10.0.0.1", "10.0.0.3"]);
@@ -123,7 +123,7 @@ fn a_cluster_spares_one_where_all_others_serve() {
 }
 
 #[test]
-fn a_lease_ends() {
+fn an_expired_or_released_lease_has_no_holder() {
     let since = Timestamp::now();
     let after = |seconds| since + SignedDuration::from_secs(seconds);
     let lease = |holder: Option<&str>| Lease {

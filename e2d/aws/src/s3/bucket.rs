@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn the_last_slash_may_be_left_out() {
+    fn trailing_slash_is_optional() {
         for (text, shown) in [
             ("backups", "s3://backups/"),
             ("backups/", "s3://backups/"),
@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_place_in_a_bucket_is_refused() {
+    fn invalid_names_and_prefixes_are_rejected() {
         for text in ["", "ab", "Backups", "back_ups", "-backups", &"b".repeat(64), "a b c/x"] {
             assert_eq!(Bucket::new(text).unwrap_err(), InvalidBucket::Name, "{text}");
         }

@@ -194,7 +194,7 @@ mod tests {
 
     /// S14: an expiry rule is reported if and only if it covers this cluster's backups.
     #[test]
-    fn what_deletes_backups_is_named() {
+    fn expiry_rules_covering_backups_are_reported() {
         for (below, is_danger) in
             [("", true), ("prod/", true), ("prod/archives/", true), ("pro", true), ("other/", false)]
         {
@@ -213,7 +213,7 @@ mod tests {
 
     /// S14: other rules are kept in order. Go e2d's rule is removed only for this prefix.
     #[test]
-    fn the_rules_of_others_stay() {
+    fn merging_preserves_unrelated_rules() {
         let (logs, other) = (expiring("logs", "logs/"), expiring("E2DLifecycle-other/", "other/"));
         let ours = merge::with_cleanup_rules(Vec::new(), "prod/");
         let all = [&[logs.clone(), expiring("E2DLifecycle-prod/", "prod/")], &ours[..], std::slice::from_ref(&other)]

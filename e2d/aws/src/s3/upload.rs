@@ -263,7 +263,7 @@ mod tests {
     /// S15: at the minimum bandwidth of 64 KiB/s, three concurrent 8 MiB parts take 384 s, and none completes much
     /// earlier.
     #[test]
-    fn parts_that_share_a_slow_line_are_waited_for() {
+    fn timeout_allows_concurrent_parts_on_a_slow_link() {
         assert!(taken_within(0) > Duration::from_secs(3 * 8 * 1024 / 64));
     }
 }

@@ -42,7 +42,7 @@ async fn keeps_the_contract(server: &S3Server, but: &[&str]) -> Result<()> {
 
 /// S1, S2: the backup store's guarantees, including those for concurrent writers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn versitygw_keeps_the_contract() -> Result<()> {
+async fn versitygw_passes_the_conformance_suite() -> Result<()> {
     let scratch = Scratch::new("versitygw")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     keeps_the_contract(&server, &[DELETION]).await?;
@@ -52,7 +52,7 @@ async fn versitygw_keeps_the_contract() -> Result<()> {
 
 /// A second implementation, which also covers the delete race that versitygw fails.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn moto_keeps_the_contract() -> Result<()> {
+async fn moto_passes_the_conformance_suite() -> Result<()> {
     let scratch = Scratch::new("moto")?;
     let server = S3Server::moto(&scratch)?;
     keeps_the_contract(&server, &LONG_RACES).await?;

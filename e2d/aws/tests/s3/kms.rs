@@ -14,7 +14,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 /// S15, S19: only the key that wrapped a data key can unwrap it. A KMS outage is reported as unreachable, not as a
 /// wrong key.
 #[tokio::test]
-async fn a_key_of_moto_wraps_and_unwraps() -> Result<()> {
+async fn kms_key_wraps_and_unwraps_with_moto() -> Result<()> {
     let scratch = Scratch::new("kms")?;
     let mut server = S3Server::moto(&scratch)?;
     let key = || Ok::<_, anyhow::Error>(KmsKey::new(KmsArn::new(&server.kms_key()?)?, login(server.endpoint())));
@@ -73,7 +73,7 @@ async fn backups_open_with_the_previous_key_after_an_alias_moves() -> Result<()>
 }
 
 #[tokio::test]
-async fn throttling_is_retried_and_refusals_name_the_fix() -> Result<()> {
+async fn throttling_is_retried_and_permanent_errors_name_the_fix() -> Result<()> {
     let scratch = Scratch::new("kms-errors")?;
     let server = S3Server::moto(&scratch)?;
     let proxy = Proxy::start(server.address(), None)?;

@@ -30,7 +30,7 @@ fn expiring(id: &str, below: &str) -> Result<LifecycleRule> {
 /// S14: two clusters in one bucket each add their rules and keep all others. The first check removes Go e2d's rule,
 /// which would delete the lineage object. Any other rule that would do so is reported.
 #[tokio::test]
-async fn a_bucket_keeps_the_rules_of_others() -> Result<()> {
+async fn lifecycle_update_preserves_unrelated_rules() -> Result<()> {
     let scratch = Scratch::new("lifecycle")?;
     let server = S3Server::moto(&scratch)?;
     let client = client(&server.endpoint());
@@ -116,7 +116,7 @@ impl Fixture {
 
 /// S14
 #[tokio::test]
-async fn go_rule_is_a_danger_until_it_is_removed() -> Result<()> {
+async fn go_e2d_rule_is_reported_until_it_is_removed() -> Result<()> {
     let bucket = Fixture::new("go-rule")?;
     bucket.set(vec![expiring("E2DLifecycle-one/", "one/")?]).await?;
     let names_rule = |report: &RuleReport| matches!(&report.dangers[..], [only] if only.contains("E2DLifecycle-one/"));
@@ -153,7 +153,7 @@ async fn go_rule_is_a_danger_until_it_is_removed() -> Result<()> {
 
 /// S14
 #[tokio::test]
-async fn only_rules_that_break_a_restore_are_dangers() -> Result<()> {
+async fn only_rules_that_break_a_restore_are_reported() -> Result<()> {
     let bucket = Fixture::new("dangers")?;
     let mut cases = vec![(expiring("logs", "one/logs/")?, false), (expiring("lineage", "one/lineage")?, true)];
     for (class, is_danger) in [("GLACIER", true), ("DEEP_ARCHIVE", true), ("GLACIER_IR", false)] {
@@ -175,7 +175,7 @@ async fn only_rules_that_break_a_restore_are_dangers() -> Result<()> {
 }
 
 #[tokio::test]
-async fn merging_respects_the_owner_and_converges() -> Result<()> {
+async fn merging_keeps_the_bucket_owners_rules_and_converges() -> Result<()> {
     let bucket = Fixture::new("merge")?;
     let mut legacy = expiring("logs", "")?;
     #[expect(deprecated, reason = "the legacy format is under test")]

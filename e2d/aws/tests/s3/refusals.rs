@@ -29,7 +29,7 @@ async fn answers(store: &dyn Store) -> Result<[Option<StoreError>; 4]> {
 
 /// S2: a bucket that is missing, denies access or is unreachable is never treated as an empty store.
 #[tokio::test]
-async fn a_bucket_of_versitygw_that_cannot_be_read_is_not_empty() -> Result<()> {
+async fn unreadable_bucket_is_not_treated_as_empty() -> Result<()> {
     let scratch = Scratch::new("refusals")?;
     let mut server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let good = login(server.endpoint());
@@ -62,7 +62,7 @@ async fn a_bucket_of_versitygw_that_cannot_be_read_is_not_empty() -> Result<()> 
 
 /// S1: a server that ignores conditional writes is rejected before any write depends on them.
 #[tokio::test]
-async fn moto_without_conditions_is_refused() -> Result<()> {
+async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
     let scratch = Scratch::new("conditions")?;
     // moto does not verify signatures, so it does not notice that the proxy strips the condition headers.
     let server = S3Server::moto(&scratch)?;
@@ -86,7 +86,7 @@ async fn moto_without_conditions_is_refused() -> Result<()> {
 /// S3, T4: failed upload parts are retried, a lost write response is reported as ambiguous, and a truncated download is
 /// an error.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn versitygw_behind_a_bad_line_loses_nothing() -> Result<()> {
+async fn network_faults_lose_no_data() -> Result<()> {
     let scratch = Scratch::new("bad_line")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let parts = Arc::new(AtomicUsize::new(0));
@@ -175,7 +175,7 @@ async fn lists(pages: Vec<&'static str>) -> Result<(String, JoinHandle<Result<Ve
 /// S22: a list page can be empty after many deletes. Listing follows the continuation token, and fails if a truncated
 /// page has none.
 #[tokio::test]
-async fn a_list_with_an_empty_page_goes_on() -> Result<()> {
+async fn listing_continues_past_an_empty_page() -> Result<()> {
     let empty = "<IsTruncated>true</IsTruncated><NextContinuationToken>more</NextContinuationToken>";
     let last = "<IsTruncated>false</IsTruncated><Contents><Key>a/lineage</Key><Size>1</Size></Contents>";
     let (endpoint, asked) = lists(vec![empty, last]).await?;

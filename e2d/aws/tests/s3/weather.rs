@@ -167,7 +167,7 @@ impl Store for Patient {
 /// S15: if the `CompleteMultipartUpload` request or its response is lost, the parts are not uploaded again. An object
 /// from another upload is not mistaken for this one's.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_upload_whose_end_is_not_answered_is_sent_once() -> Result<()> {
+async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
     let scratch = Scratch::new("uploads")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let proxy = Proxy::start(server.address(), None)?;
@@ -197,7 +197,7 @@ async fn an_upload_whose_end_is_not_answered_is_sent_once() -> Result<()> {
 /// execution, get a spurious error, or get a truncated response. No operation may wrongly report success, a missing
 /// object or an empty listing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn versitygw_keeps_the_contract_in_bad_weather() -> Result<()> {
+async fn versitygw_passes_the_conformance_suite_with_network_faults() -> Result<()> {
     let scratch = Scratch::new("weather")?;
     let server = S3Server::versitygw(&scratch, &scratch.path().join("s3"), None)?;
     let proxy = Proxy::start(server.address(), None)?;

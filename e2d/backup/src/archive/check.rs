@@ -67,9 +67,7 @@ pub enum DrillResult {
     /// The restored etcd had the same data as the cluster at that revision.
     Equal(Took),
     /// The data differed or the restore failed. The snapshot does not count as verified.
-    Failed {
-        reason: String,
-    },
+    Failed { reason: String },
 }
 
 /// The duration of each phase of a restore drill.
@@ -108,9 +106,7 @@ pub enum Outcome {
     /// The snapshot is a valid database, at the manifest's revision or later.
     Sound(Found),
     /// The snapshot cannot be restored.
-    Damaged {
-        reason: String,
-    },
+    Damaged { reason: String },
 }
 
 /// What verification read from a snapshot's database.
@@ -143,10 +139,7 @@ pub enum CheckError {
     #[error("cannot read the downloaded snapshot from local disk")]
     Scratch(#[source] DatabaseError),
     #[error("cannot save the verification result for {archive}")]
-    Record {
-        archive: ArchiveName,
-        source: StoreError,
-    },
+    Record { archive: ArchiveName, source: StoreError },
 }
 
 impl CheckError {

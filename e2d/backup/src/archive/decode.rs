@@ -24,21 +24,13 @@ pub enum DecodeError {
     Plain(#[source] io::Error),
     /// The key is missing or the scheme is unsupported. This does not indicate corruption.
     #[error("cannot decrypt the snapshot (encrypted with {scheme})")]
-    Encrypted {
-        scheme: String,
-    },
+    Encrypted { scheme: String },
     /// The size of the stored data differs from the manifest's.
     #[error("snapshot size mismatch: found {}{found_bytes} bytes, expected {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
-    StoredSize {
-        expected_bytes: u64,
-        found_bytes: u64,
-    },
+    StoredSize { expected_bytes: u64, found_bytes: u64 },
     /// The checksum of the stored data differs from the manifest's.
     #[error("snapshot checksum mismatch: found {found}, expected {expected}")]
-    StoredDigest {
-        expected: Digest,
-        found: Digest,
-    },
+    StoredDigest { expected: Digest, found: Digest },
     /// The stored data matches its checksum, but is not a zstd frame or was not encrypted with the snapshot's key.
     #[error("cannot decompress snapshot data")]
     Compression(#[source] io::Error),
@@ -46,16 +38,10 @@ pub enum DecodeError {
     Trailing,
     /// The size of the decompressed database differs from the manifest's.
     #[error("database size mismatch: found {}{found_bytes} bytes, expected {expected_bytes}", if found_bytes > expected_bytes { "at least " } else { "" })]
-    PlainSize {
-        expected_bytes: u64,
-        found_bytes: u64,
-    },
+    PlainSize { expected_bytes: u64, found_bytes: u64 },
     /// The checksum of the decompressed database differs from the manifest's.
     #[error("database checksum mismatch: found {found}, expected {expected}")]
-    PlainDigest {
-        expected: Digest,
-        found: Digest,
-    },
+    PlainDigest { expected: Digest, found: Digest },
 }
 
 impl DecodeError {

@@ -49,10 +49,7 @@ pub enum EncodeError {
         SnapshotForm::WithDigest => " plus a 32-byte checksum",
         SnapshotForm::Bare => "",
     })]
-    Size {
-        size_bytes: u64,
-        form: SnapshotForm,
-    },
+    Size { size_bytes: u64, form: SnapshotForm },
     /// The SHA-256 trailer does not match the preceding bytes.
     #[error("snapshot was corrupted in transit: checksum is {found}, expected {expected}")]
     Digest {

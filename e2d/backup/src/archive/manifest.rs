@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 /// The only format that this version writes and reads.
 pub const FORMAT: u32 = 1;
-/// The STREAM construction over AES-256-GCM. See `docs/reference/archive-format.md`.
+/// The STREAM construction over AES-256-GCM. See `docs/reference/backup-format.md`.
 pub const SCHEME: &str = "aes-256-gcm-stream";
 /// Maximum size of a manifest. Those that this version writes are under 1 KiB.
 pub const MAX_MANIFEST_BYTES: usize = 64 * 1024;

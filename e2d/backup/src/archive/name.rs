@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_looks_like_a_name_is_none() {
+    fn parse_rejects_non_canonical_keys() {
         let good = name(1, 2, 0xab).key(Part::Data).to_string();
         for wrong in [
             good.replace("ab.db", "AB.db"),
@@ -125,7 +125,7 @@ mod tests {
     proptest! {
         /// A store listing is therefore sorted by epoch and revision.
         #[test]
-        fn the_order_of_keys_is_the_order_of_names(
+        fn keys_sort_like_names_and_round_trip(
             a in (any::<u64>(), 0..i64::MAX, any::<u128>()),
             b in (any::<u64>(), 0..i64::MAX, any::<u128>()),
         ) {

@@ -35,30 +35,18 @@ const WRITEBACK_BYTES: u64 = 4 * 1024 * 1024;
 pub enum FetchError {
     /// A store request failed. This does not indicate corruption.
     #[error("cannot download snapshot {archive}")]
-    Store {
-        archive: super::ArchiveName,
-        source: StoreError,
-    },
+    Store { archive: super::ArchiveName, source: StoreError },
     /// The download was repeatedly interrupted. This does not indicate corruption.
     #[error("download of snapshot {archive} was interrupted {BREAKS} times in a row after {read_bytes} bytes")]
-    Broken {
-        archive: super::ArchiveName,
-        read_bytes: u64,
-        source: io::Error,
-    },
+    Broken { archive: super::ArchiveName, read_bytes: u64, source: io::Error },
     /// The data key is unavailable. This does not indicate corruption.
     #[error(transparent)]
     Key(KeyError),
     #[error("snapshot {archive} has a manifest but no data object")]
-    NoData {
-        archive: super::ArchiveName,
-    },
+    NoData { archive: super::ArchiveName },
     /// See [`DecodeError::is_damage`] for whether this indicates corruption.
     #[error("cannot decode snapshot {archive}")]
-    Decode {
-        archive: super::ArchiveName,
-        source: DecodeError,
-    },
+    Decode { archive: super::ArchiveName, source: DecodeError },
     /// The local disk has no space for the database. This does not indicate corruption.
     #[error("not enough disk space for {path}: need {needed_bytes} bytes, {available_bytes} available")]
     NoSpace {
@@ -354,7 +342,7 @@ mod tests {
 
     /// S15 S21: the error for a disk that fills up during extraction gives the path and the space needed.
     #[test]
-    fn a_disk_that_takes_no_more_is_named() {
+    fn full_disk_error_reports_path_and_needed_space() {
         let manifest = include_bytes!("../../tests/data/golden/manifest-v1.json");
         let manifest = Manifest::decode(manifest).unwrap().manifest;
         let undecoded = |errno: Errno| undecoded(&manifest, "/scratch".into(), 9, DecodeError::Plain(errno.into()));

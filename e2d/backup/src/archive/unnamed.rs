@@ -119,7 +119,7 @@ mod tests {
     /// S19: the file is invisible until it is published, and then complete and private. The hidden fallback file is
     /// removed on drop.
     #[test]
-    fn it_appears_whole_or_not_at_all() {
+    fn temp_file_is_published_atomically_or_removed() {
         type Maker = fn(&Utf8Path) -> Unnamed;
         let makers: [(Maker, usize); 2] =
             [(|folder| Unnamed::new(folder).unwrap(), 0), (|folder| Unnamed::hidden(open(folder)).unwrap(), 1)];

@@ -378,7 +378,7 @@ mod tests {
 
     /// After each batch, all records are present and ordered, and the tree satisfies bbolt's balance invariants.
     #[test]
-    fn portions_of_any_size_come_behind_one_another() {
+    fn appending_batches_of_any_size_keeps_the_tree_balanced() {
         let mut file = file();
         let (mut all, mut next) = (Records::new(), 0);
         for portion in [1, 1, 2, 30, 0, 1, 500, 7, 20_000, 1, 60, 3_000] {
@@ -413,7 +413,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_merged_comes_between_and_replaces() {
+    fn merge_inserts_and_replaces_records() {
         let mut file = file();
         let all: Records = (0..2000).map(record).collect();
         for part in [0, 1, 0] {

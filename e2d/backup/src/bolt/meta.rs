@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newer_valid_page_counts_whichever_it_is() {
+    fn newest_valid_meta_page_is_selected() {
         for size in [1024, 4096, 65536] {
             for (first, second, newest) in [(5, 6, 6), (8, 7, 8)] {
                 let mut both = file(size, &meta(size, first), &meta(size, second));
@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_page_with_any_bit_flipped_does_not_count() {
+    fn meta_page_with_a_flipped_bit_is_rejected() {
         for bit in 0..META_BYTES * 8 {
             let mut bytes = meta(4096, 7);
             bytes[bit / 8] ^= 1 << (bit % 8);

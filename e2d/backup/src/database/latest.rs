@@ -303,7 +303,7 @@ mod tests {
 
     /// Keys that exceed the memory limit are read in partitions, without losing or duplicating any.
     #[test]
-    fn keys_in_parts_are_the_same_keys() {
+    fn partitioned_scan_returns_the_same_keys() {
         let bytes: &[u8] = include_bytes!("../../tests/data/etcd-3.6/snap.db");
         let mut database = Database::open(std::io::Cursor::new(bytes)).unwrap();
         let facts = database.facts().unwrap();

@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bolt_keys_are_read_strictly() {
+    fn revision_keys_are_parsed_strictly() {
         let key = |tail: &[u8]| [&5_i64.to_be_bytes()[..], b"_", &2_i64.to_be_bytes()[..], tail].concat();
         let position = Position { revision: Revision(5), change: 2 };
         assert_eq!(Position::parse(&key(b"")), Some((position, false)));
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_record_that_contradicts_itself_is_damaged() {
+    fn inconsistent_record_is_rejected() {
         let position = Position { revision: Revision(5), change: 0 };
         let good =
             KeyValue { key: b"k".into(), create_revision: 4, mod_revision: 5, version: 2, ..KeyValue::default() };

@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_around_whole_chunks_come_back() {
+    fn round_trips_at_chunk_boundaries() {
         for length in [0, 1, 31, 32, 33, CHUNK_BYTES - 32, CHUNK_BYTES - 1, CHUNK_BYTES, 3 * CHUNK_BYTES + 5] {
             assert!(opened(&seal(&pattern(length)), &key(1)).unwrap() == pattern(length), "{length}");
         }
@@ -197,7 +197,7 @@ mod tests {
 
     /// RFC 4231 test case 2, with SHA-512/256 instead of SHA-512. The expected value is from Python's `hmac`.
     #[test]
-    fn the_tag_is_the_usual_one() {
+    fn hmac_matches_a_reference_vector() {
         let mut padded = Zeroizing::new([0; KEY_BYTES]);
         padded[..4].copy_from_slice(b"Jefe");
         let mut tag = Hmac::new(&OldKey(padded));
@@ -210,7 +210,7 @@ mod tests {
     proptest! {
         /// S15 S22: any modified or missing byte is detected, and the size header is not trusted.
         #[test]
-        fn what_was_changed_or_cut_does_not_open(at in 0..1000_usize, bit in 0..8) {
+        fn modified_or_truncated_backup_fails_to_decrypt(at in 0..1000_usize, bit in 0..8) {
             let sealed = seal(&pattern(1000 - 50));
             let mut flipped = sealed.clone();
             flipped[at] ^= 1_u8 << bit;

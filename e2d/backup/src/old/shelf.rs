@@ -49,13 +49,9 @@ pub enum FindError {
     #[error("cannot look up Go e2d backups")]
     Store(#[from] StoreError),
     #[error("no Go e2d backup in {store}: found neither {POINTER} nor {ONLY}")]
-    Nothing {
-        store: String,
-    },
+    Nothing { store: String },
     #[error("{store}{POINTER} does not point to a backup in the same location")]
-    Pointer {
-        store: String,
-    },
+    Pointer { store: String },
     /// The pointer refers to a backup that does not exist.
     #[error("{0} does not exist")]
     Missing(String),

@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn idle_time_that_this_process_saw_pass_counts() {
+    async fn idle_time_seen_on_the_monotonic_clock_counts_as_age() {
         let mut clock = SteadyClock::default();
         assert_eq!(discount(&mut clock, &[8, 9], 10), hour(10));
         tokio::time::advance(Duration::from_hours(500)).await;
@@ -63,7 +63,7 @@ mod tests {
 
     /// S14
     #[tokio::test(start_paused = true)]
-    async fn a_jump_counts_only_after_a_day() {
+    async fn clock_jump_counts_as_age_only_after_a_day() {
         let mut clock = SteadyClock::default();
         assert_eq!(discount(&mut clock, &[8, 9], 10), hour(10));
         assert_eq!(discount(&mut clock, &[8, 9], 9000), hour(9));

@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_ends_it() {
+    fn chain_ends_at_a_gap() {
         assert_eq!(reach(&[(10, 12), (12, 15), (16, 20)], 10), 15);
         assert_eq!(reach(&[(10, 12), (12, 15), (13, 20)], 11), 20);
         assert_eq!(reach(&[(10, 12)], 9), 9);
@@ -64,7 +64,7 @@ mod tests {
     proptest! {
         /// For any set of deltas, the chain covers every revision up to the first one that no delta has.
         #[test]
-        fn it_goes_as_far_as_there_is_no_gap(
+        fn chain_extends_to_the_first_gap(
             names in prop::collection::vec((0_i64..40, 1_i64..8).prop_map(|(follows, more)| (follows, follows + more)), 0..30),
             from in 0_i64..40,
         ) {

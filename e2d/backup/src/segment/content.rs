@@ -35,24 +35,15 @@ pub enum SegmentError {
     #[error("cannot list deltas")]
     List(#[source] StoreError),
     #[error("cannot download delta {segment}")]
-    Store {
-        segment: SegmentName,
-        source: StoreError,
-    },
+    Store { segment: SegmentName, source: StoreError },
     /// The writer's data key is unavailable.
     #[error("cannot decrypt delta {segment}")]
-    Key {
-        segment: SegmentName,
-        source: KeyError,
-    },
+    Key { segment: SegmentName, source: KeyError },
     /// The delta was deleted after it was listed.
     #[error("delta {0} no longer exists")]
     Gone(SegmentName),
     #[error("delta {segment} is corrupt: {what}")]
-    Damaged {
-        segment: SegmentName,
-        what: String,
-    },
+    Damaged { segment: SegmentName, what: String },
     /// The delta continues a different history than the preceding snapshot or delta.
     #[error("delta {segment} does not continue from revision {at}: the cluster's history diverged there")]
     Parted {
@@ -246,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn it_comes_back_with_a_key_or_without() {
+    fn delta_round_trips_with_and_without_encryption() {
         let (name, segment) = segment(&[(5, 0), (5, 1), (5, 2), (6, 0)]);
         for key in [None, Some(DataKey::random().unwrap())] {
             let stored = encode(&segment, &name, key.as_ref()).unwrap();
@@ -265,7 +256,7 @@ mod tests {
 
     /// The window size comes from untrusted data, and determines the decoder's memory use.
     #[test]
-    fn a_large_window_is_refused() {
+    fn oversized_zstd_window_is_rejected() {
         for (window_log, is_read) in [(MAX_WINDOW_LOG, true), (MAX_WINDOW_LOG + 1, false)] {
             let mut packed = zstd::Encoder::new(Vec::new(), LEVEL).unwrap();
             packed.window_log(window_log).unwrap();
@@ -277,7 +268,7 @@ mod tests {
 
     /// S19: one data key encrypts many deltas, and reusing a keystream would expose their content.
     #[test]
-    fn no_two_are_sealed_alike() {
+    fn each_delta_is_encrypted_with_its_own_frame_key() {
         let (name, segment) = segment(&[(5, 0)]);
         let key = DataKey::random().unwrap();
         let sealed = |written_at| encode(&segment, &SegmentName { written_at, ..name }, Some(&key)).unwrap();
@@ -297,7 +288,7 @@ mod tests {
 
     /// S15: a delta with a missing change is rejected by both the writer and the reader.
     #[test]
-    fn a_change_that_is_missing_is_noticed() {
+    fn delta_with_a_missing_change_is_rejected() {
         for places in
             [&[(6, 0)][..], &[(5, 1)], &[(5, 0), (7, 0)], &[(5, 0), (5, 2)], &[(5, 0), (6, 1)], &[(5, 0), (5, 0)]]
         {

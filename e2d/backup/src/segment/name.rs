@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_looks_like_a_name_is_none() {
+    fn parse_rejects_non_canonical_keys() {
         let good = name(20, 14, false).key().to_string();
         for wrong in [
             good.replace("cd.zst", "CD.zst"),
@@ -195,7 +195,7 @@ mod tests {
     proptest! {
         /// A listing that starts after a revision therefore begins with the first delta that extends past it.
         #[test]
-        fn the_order_of_keys_is_the_order_of_last_revisions(a in 1..i64::MAX, b in 1..i64::MAX, encrypted: bool) {
+        fn keys_sort_by_last_revision_and_round_trip(a in 1..i64::MAX, b in 1..i64::MAX, encrypted: bool) {
             let (first, second) = (name(a, a - 1, encrypted), name(b, b - 1, encrypted));
             prop_assert_eq!(SegmentName::parse(&first.key()), Some(first));
             prop_assert_eq!(a.cmp(&b), first.key().cmp(&second.key()));

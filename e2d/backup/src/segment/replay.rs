@@ -49,10 +49,7 @@ pub enum ReplayError {
         source: Option<SegmentError>,
     },
     #[error("cannot apply deltas to database {path}")]
-    Database {
-        path: Utf8PathBuf,
-        source: DatabaseError,
-    },
+    Database { path: Utf8PathBuf, source: DatabaseError },
 }
 
 impl ReplayError {
@@ -299,7 +296,7 @@ mod tests {
     proptest! {
         /// Prefetched deltas stay within the byte limit, unless there is only one.
         #[test]
-        fn what_is_read_ahead_is_bounded(
+        fn prefetch_is_bounded_in_bytes(
             sizes in prop::collection::vec(prop_oneof![0..2_u64 << 20, 0..200_u64 << 20, Just(u64::MAX)], 1..60),
         ) {
             let segments = sized(sizes);
@@ -315,7 +312,7 @@ mod tests {
     }
 
     #[test]
-    fn segments_of_the_default_size_are_read_by_the_dozen() {
+    fn default_size_deltas_are_fetched_at_full_concurrency() {
         assert_eq!(ahead(&sized(vec![1 << 20; 40]), 3), 3 + AT_ONCE);
     }
 }

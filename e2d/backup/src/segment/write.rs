@@ -29,10 +29,7 @@ pub struct Packed {
 #[derive(Debug, thiserror::Error)]
 pub enum WriteError {
     #[error("cannot upload delta {segment}")]
-    Store {
-        segment: SegmentName,
-        source: StoreError,
-    },
+    Store { segment: SegmentName, source: StoreError },
     /// The delta is empty, too large, or lacks a change within its range.
     #[error("invalid delta {0}: empty, too large or incomplete")]
     Unfit(SegmentName),

@@ -12,39 +12,22 @@ use std::io;
 pub enum StoreError {
     /// The precondition did not hold. Nothing was written.
     #[error("{object}: conditional write failed its precondition")]
-    Conflict {
-        object: String,
-    },
+    Conflict { object: String },
     /// The reply to a write was lost. The write may have taken effect, or may still do so.
     #[error("{object}: write may or may not have succeeded")]
-    Ambiguous {
-        object: String,
-        source: Box<dyn Error + Send + Sync>,
-    },
+    Ambiguous { object: String, source: Box<dyn Error + Send + Sync> },
     /// The store is temporarily unreachable. Nothing was read or written.
     #[error("{object}: backup store is unreachable")]
-    Unreachable {
-        object: String,
-        source: Box<dyn Error + Send + Sync>,
-    },
+    Unreachable { object: String, source: Box<dyn Error + Send + Sync> },
     /// The store denied access. Nothing was read or written.
     #[error("{object}: access denied")]
-    Denied {
-        object: String,
-        source: Box<dyn Error + Send + Sync>,
-    },
+    Denied { object: String, source: Box<dyn Error + Send + Sync> },
     /// The store has unexpected content, such as a file in place of a directory. Nothing was read or written.
     #[error("{object}: unexpected response or content from the backup store")]
-    Malformed {
-        object: String,
-        source: Box<dyn Error + Send + Sync>,
-    },
+    Malformed { object: String, source: Box<dyn Error + Send + Sync> },
     /// The store is full, or only its disk reserve is left. Nothing was written.
     #[error("{object}: no space left in the backup store")]
-    Full {
-        object: String,
-        source: Box<dyn Error + Send + Sync>,
-    },
+    Full { object: String, source: Box<dyn Error + Send + Sync> },
     /// The object exceeds the caller's size limit, and was not read.
     #[error("{object}: size of {size_bytes} bytes exceeds the limit of {limit_bytes}")]
     TooLarge {
@@ -55,10 +38,7 @@ pub enum StoreError {
     },
     /// Reading from the caller's source failed. Nothing was written.
     #[error("{object}: cannot read the data to upload")]
-    Source {
-        object: String,
-        source: io::Error,
-    },
+    Source { object: String, source: io::Error },
 }
 
 /// How a caller should handle an error.

@@ -121,7 +121,7 @@ mod tests {
 
     /// S22: no key can escape the store's directory.
     #[test]
-    fn what_could_lead_out_or_hide_is_not_a_key() {
+    fn traversal_hidden_and_oversized_keys_are_rejected() {
         for text in ["", "/", "/etc/passwd", "a//b", "a/", "..", "a/../b", ".", ".hidden", "a/.e2d/b", "a\0b", "a\nb"] {
             assert!(Key::new(text).is_err(), "{text:?}");
         }
@@ -135,7 +135,7 @@ mod tests {
     }
 
     #[test]
-    fn prefixes_end_anywhere_but_before_a_slash() {
+    fn prefixes_are_validated_and_split_at_the_last_slash() {
         for text in ["", "a", "a/", "a/b", "etcd.snapshot"] {
             assert!(Prefix::new(text).is_ok(), "{text:?}");
         }

@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-    async fn the_contract_holds() {
+    async fn memory_store_passes_the_conformance_suite() {
         let handles = || {
             let store = Arc::new(MemoryStore::new());
             let handles: crate::contract::Handles = vec![store.clone(), store];
@@ -320,7 +320,7 @@ mod tests {
 
     /// S2: a failed read never looks like a missing object.
     #[tokio::test]
-    async fn a_store_that_is_down_or_denies_is_never_empty() {
+    async fn unreachable_or_denied_store_returns_errors() {
         let store = MemoryStore::new();
         for (fault, disposition) in [(Fault::Down, Disposition::Retry), (Fault::Denied, Disposition::Wait)] {
             store.fail(fault, usize::MAX);

@@ -34,7 +34,7 @@ pub(super) async fn read(mut bytes: &[u8], key: Option<&OldKey>) -> Result<OldBa
 
 /// S15: each backup format imports as a verified snapshot with all its keys.
 #[tokio::test]
-async fn every_form_becomes_an_archive() {
+async fn every_backup_format_imports_as_a_verified_snapshot() {
     for path in ["old-plain/etcd.snapshot.1795339717", "old-gzip/etcd.snapshot.1795339736", ENCRYPTED, ETCDCTL] {
         let expected = expected(path.split_once('/').unwrap().0);
         let mut backup = read(&data(path), Some(&key())).await.unwrap();
@@ -63,7 +63,7 @@ async fn every_form_becomes_an_archive() {
 /// S15 S19 S22: a missing key, a wrong key, a modified byte and truncation each have their own error, and leave no file
 /// behind.
 #[tokio::test]
-async fn what_is_wrong_is_said() {
+async fn import_errors_identify_the_cause() {
     let error = async |bytes: &[u8], key: Option<&OldKey>| read(bytes, key).await.unwrap_err();
     let (encrypted, key) = (data(ENCRYPTED), key());
     assert!(matches!(error(&encrypted, None).await, OldError::NoKey));
@@ -99,7 +99,7 @@ async fn what_is_wrong_is_said() {
 /// The pointer is a relative or absolute symbolic link in a directory, and JSON in a bucket. Copies of both work, and a
 /// pointer cannot refer to any other object.
 #[tokio::test]
-async fn the_newest_is_what_the_pointer_names() {
+async fn newest_go_backup_is_found_through_the_pointer() {
     let store = MemoryStore::new();
     let bucket = OldShelf::bucket(Arc::new(store.clone()), "prefix/");
     let name = |text: &str| Key::new(text).unwrap();
@@ -130,7 +130,7 @@ async fn the_newest_is_what_the_pointer_names() {
 
 /// For a rollback, Go e2d finds the latest export, byte for byte. No temporary copy remains.
 #[tokio::test]
-async fn an_archive_goes_back() {
+async fn exported_snapshot_uses_go_e2ds_layout() {
     let (ours, bucket, scratch) = (MemoryStore::new(), MemoryStore::new(), tempfile::tempdir().unwrap());
     let path = Utf8Path::from_path(scratch.path()).unwrap();
     let database = data("old-plain/etcd.snapshot.1795339717");

@@ -25,7 +25,7 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn every_packing_yields_the_same_database() {
+async fn every_compression_and_archive_format_yields_the_same_database() {
     let expected = read(&data(ETCDCTL), None).await.unwrap().facts;
     for name in PACKED {
         assert_eq!(read(&data(&format!("packed/{name}")), None).await.expect(name).facts, expected, "{name}");
@@ -33,7 +33,7 @@ async fn every_packing_yields_the_same_database() {
 }
 
 #[tokio::test]
-async fn a_truncated_packing_is_reported_as_damage() {
+async fn truncated_compressed_file_is_reported_as_corrupt() {
     for name in PACKED {
         let bytes = data(&format!("packed/{name}"));
         let error = read(&bytes[..bytes.len() * 3 / 4], None).await.expect_err(name);
@@ -42,7 +42,7 @@ async fn a_truncated_packing_is_reported_as_damage() {
 }
 
 #[tokio::test]
-async fn other_content_is_an_unknown_format() {
+async fn unrecognized_content_is_an_unknown_format() {
     let deep = (0..9).fold(data(ETCDCTL), |bytes, _| gzip(&bytes));
     let age = b"age-encryption.org/v1\n".to_vec();
     for bytes in [vec![], vec![7; 4096], b"x^2".to_vec(), gzip(b"[{}]"), tar(&[("ca.crt", b"text")]), age, deep] {
@@ -52,7 +52,7 @@ async fn other_content_is_an_unknown_format() {
 }
 
 #[tokio::test]
-async fn two_snapshots_in_one_archive_are_refused() {
+async fn two_snapshots_in_one_tar_archive_are_rejected() {
     let snapshot = data(ETCDCTL);
     let error = read(&tar(&[("mon.db", &snapshot), ("tue.gz", &gzip(&snapshot))]), None).await.unwrap_err();
     assert!(matches!(&error, OldError::Ambiguous(a, b) if a == "mon.db" && b == "tue.gz"), "{error}");

@@ -126,7 +126,7 @@ mod tests {
 
     /// S6: any member counts as diverged after two consecutive mismatches, and one match clears it.
     #[test]
-    fn who_differs_twice_from_a_majority_is_a_stray() {
+    fn two_consecutive_mismatches_mark_a_member_diverged() {
         for (stray, hashes) in [(1, [9, 7, 7]), (2, [7, 9, 7]), (3, [7, 7, 9])] {
             let mut comparison = Comparison::default();
             assert!(round(&mut comparison, 1, hashes).strays.is_empty(), "once is not enough");
@@ -139,7 +139,7 @@ mod tests {
 
     /// S3: with three different hashes, no member counts as diverged, so none is removed.
     #[test]
-    fn no_majority_makes_no_stray() {
+    fn no_member_is_diverged_without_a_majority_hash() {
         let mut comparison = Comparison::default();
         assert!(!round(&mut comparison, 1, [7, 8, 9]).is_split);
         let accord = round(&mut comparison, 2, [7, 8, 9]);
@@ -148,7 +148,7 @@ mod tests {
 
     /// A voter without e2d sends no hash, but still counts in the size of the majority.
     #[test]
-    fn a_majority_is_one_of_all_voters() {
+    fn majority_is_counted_over_all_voters() {
         let mut comparison = Comparison { mine: Some(report(1, 1, 7)), ..Comparison::default() };
         comparison.receive(NodeId(20), report(1, 1, 7));
         assert_eq!(comparison.compare(ME, &OTHERS[..1], 5), (0, 0));
@@ -157,7 +157,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_compared_says_nothing() {
+    fn incomparable_hashes_are_ignored() {
         let mut comparison = Comparison { mine: Some(report(5, 5, 7)), ..Comparison::default() };
         let other_cluster = HashReport { claim: Nonce(2), ..report(5, 5, 9) };
         let upgraded = HashReport { etcd: "3.7.3".to_owned(), ..report(5, 5, 9) };
@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn who_is_no_member_any_more_is_in_no_doubt() {
+    fn removing_a_member_clears_its_mismatches() {
         let mut comparison = Comparison::default();
         for n in [1, 2] {
             round(&mut comparison, n, [7, 9, 7]);

@@ -35,7 +35,7 @@ fn force(standing: &Standing, now: Moment) -> (Option<(u64, bool, u64)>, Option<
 proptest! {
     /// Nodes that received the same requests have the same hold, regardless of ordering and duplicates.
     #[test]
-    fn all_who_heard_the_same_hold_the_same(
+    fn merging_is_commutative_and_idempotent(
         (orders, shuffled) in orders().prop_flat_map(|o| (Just(o.clone()), Just(o).prop_shuffle())),
     ) {
         let twice: Vec<Order> = shuffled.iter().chain(&orders).cloned().collect();
@@ -44,7 +44,7 @@ proptest! {
 
     /// A newly issued request supersedes all known ones, and a release ends all of their holds.
     #[test]
-    fn a_new_order_counts(orders in orders(), nonce in 0u64..3, later in orders()) {
+    fn a_new_request_supersedes_known_ones(orders in orders(), nonce in 0u64..3, later in orders()) {
         let mut standing = heard(&orders, at(0));
         standing.issue(nonce, "why", Duration::from_mins(3), at(1));
         prop_assert_eq!(standing.hold(at(1)).map(|hold| (hold.reason, hold.remaining)),
@@ -68,7 +68,7 @@ proptest! {
     /// A hold lasts for the requested duration on the issuer's clock. Relaying it through other nodes or the disk
     /// extends it only by rounding, at most one `GRAIN` per hop.
     #[test]
-    fn it_ends_when_it_was_to_end(minutes in 1u64..3_000, hops in proptest::collection::vec(0u64..100_000, 0..6)) {
+    fn a_hold_expires_on_time_when_relayed(minutes in 1u64..3_000, hops in proptest::collection::vec(0u64..100_000, 0..6)) {
         let span = Duration::from_mins(minutes);
         let mut first = Standing::default();
         first.issue(7, "why", span, at(0));
@@ -91,7 +91,7 @@ proptest! {
 
     /// Receiving an earlier copy of a request does not extend its hold.
     #[test]
-    fn a_stale_copy_lengthens_nothing(elapsed in 0u64..7_200) {
+    fn a_stale_copy_does_not_extend_the_hold(elapsed in 0u64..7_200) {
         let mut issuer = Standing::default();
         issuer.issue(1, "why", Duration::from_hours(1), at(0));
         let old = issuer.told(at(0)).unwrap();
@@ -102,7 +102,7 @@ proptest! {
 
     /// S22: no input causes a panic, or a hold longer than a year.
     #[test]
-    fn no_bytes_break_the_decoder(bytes in proptest::collection::vec(any::<u8>(), 0..300), millis in any::<u64>()) {
+    fn decoding_arbitrary_bytes_is_safe(bytes in proptest::collection::vec(any::<u8>(), 0..300), millis in any::<u64>()) {
         let _ = Order::decode(&bytes);
         let order = Order { issue: u64::MAX, nonce: 1, reason: "x".into(), millis };
         if let Ok(order) = Order::decode(&order.encode()) {
@@ -114,7 +114,7 @@ proptest! {
 }
 
 #[test]
-fn of_two_orders_at_once_the_hold_counts() {
+fn a_hold_wins_over_a_concurrent_release() {
     let hold = Order { issue: 4, nonce: 1, reason: "why".into(), millis: 60_000 };
     let release = Order { issue: 4, nonce: 9, reason: String::new(), millis: 0 };
     for orders in [[hold.clone(), release.clone()], [release, hold]] {

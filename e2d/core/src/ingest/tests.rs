@@ -70,7 +70,7 @@ fn founding(claim: u128, start: u64) -> State {
 
 /// Changes to a peer's disk or etcd reset `steady_since`. Raft progress and store poll results do not.
 #[test]
-fn a_peer_is_steady_while_what_counts_stays() {
+fn only_disk_and_etcd_changes_reset_steady_since() {
     let mut world = acquainted();
     let since = world.peers[&A].steady_since;
     let progress = Some(Progress { index: 99, ..Progress::default() });
@@ -98,7 +98,7 @@ fn a_peer_is_steady_while_what_counts_stays() {
 }
 
 #[test]
-fn a_peer_that_dies_or_starts_anew_is_not_steady() {
+fn peer_death_or_restart_resets_its_observed_state() {
     let mut world = acquainted();
     world.see_peer(A, BootId(1), addr(), true, None);
     assert!(world.peers[&A].steady_since < world.now);
@@ -114,7 +114,7 @@ fn a_peer_that_dies_or_starts_anew_is_not_steady() {
 }
 
 #[test]
-fn of_two_copies_the_newer_stays() {
+fn newer_lineage_copy_from_a_peer_is_kept() {
     let mut world = world();
     let copy = |seq: u64| Lineage { seq, ..lineage(1, LineageState::Live) };
     world.hear_copy(A, copy(5));
@@ -129,7 +129,7 @@ fn of_two_copies_the_newer_stays() {
 
 /// S2: a failed poll is not an empty store, and it invalidates the previous poll however recent that is.
 #[test]
-fn a_failed_look_hides_the_last_one() {
+fn failed_store_poll_invalidates_the_previous_view() {
     let mut world = world();
     let empty = StoreView::default;
     world.see_store(Ok(empty()));
@@ -146,7 +146,7 @@ fn a_failed_look_hides_the_last_one() {
 
 /// S11: the process tracks which start counter it persisted itself, and runs a new startup check for each increment.
 #[test]
-fn a_start_is_raised_by_the_run_that_noted_it() {
+fn incrementing_the_start_counter_needs_a_new_startup_check() {
     let mut world = world();
     world.interviewing(0);
     world.remembered(founding(7, 1));
@@ -165,7 +165,7 @@ fn a_start_is_raised_by_the_run_that_noted_it() {
 /// S11: a commitment to a claim skips the startup check only in the process that made it, and only if the epoch was
 /// still forming, so that no member can have started.
 #[test]
-fn a_promise_is_fresh_in_the_run_that_made_it() {
+fn commitment_is_fresh_only_in_the_process_that_made_it() {
     let mut forming = world();
     forming.recalled(Recall { lineage: Some(lineage(7, LineageState::Forming)), ..Recall::default() });
     forming.remembered(founding(8, 0));
@@ -186,7 +186,7 @@ fn a_promise_is_fresh_in_the_run_that_made_it() {
 
 /// S11: `launched` marks an etcd that was started on an empty directory and has not been seen to write any data.
 #[test]
-fn a_launch_counts_until_data_is_seen() {
+fn launch_on_empty_directory_is_tracked_until_data_appears() {
     let start = |data: Option<DataDir>| {
         let mut world = world();
         world.remembered(founding(7, 1));
@@ -207,7 +207,7 @@ fn a_launch_counts_until_data_is_seen() {
 }
 
 #[test]
-fn a_lineage_is_as_old_as_its_version_here() {
+fn lineage_since_changes_only_with_the_lineage_version() {
     let mut world = world();
     let recall = Recall { lineage: Some(lineage(7, LineageState::Forming)), ..Recall::default() };
     world.recalled(recall.clone());
@@ -221,7 +221,7 @@ fn a_lineage_is_as_old_as_its_version_here() {
 
 /// A new node ID is treated as a new disk: no state of the old ID is carried over.
 #[test]
-fn a_new_identity_begins_with_nothing() {
+fn new_identity_resets_the_node_state() {
     let mut world = world();
     world.remembered(State { phase: Phase::Abandoned, because: Some("it is over".to_owned()), ..founding(7, 4) });
     world.interviewing(4);
@@ -233,7 +233,7 @@ fn a_new_identity_begins_with_nothing() {
 
 /// A membership change invalidates the member list, even if the action reported a failure.
 #[test]
-fn an_act_outdates_what_it_may_have_changed() {
+fn membership_action_invalidates_the_member_list() {
     for kind in [Kind::AddLearner, Kind::Promote, Kind::Remove] {
         let mut world = world();
         world.etcd.members = Some(Seen { value: vec![], at: world.now });
@@ -253,7 +253,7 @@ fn an_act_outdates_what_it_may_have_changed() {
 }
 
 #[test]
-fn a_failed_restore_is_forgotten_with_its_claim() {
+fn restore_failures_are_cleared_by_a_new_claim() {
     let mut world = world();
     world.remembered(founding(7, 0));
     world.failed(Kind::Restore, "the archive is not there".to_owned());
@@ -265,7 +265,7 @@ fn a_failed_restore_is_forgotten_with_its_claim() {
 
 /// An etcd that exits right after each start keeps backing off. The backoff resets once etcd stays up and responds.
 #[test]
-fn a_start_succeeds_when_etcd_lasts() {
+fn start_failures_are_cleared_only_once_etcd_stays_up() {
     let mut world = world();
     let running = |world: &mut World| {
         let since = world.now;
@@ -288,7 +288,7 @@ fn a_start_succeeds_when_etcd_lasts() {
 }
 
 #[test]
-fn a_testimony_answers_the_question_at_hand() {
+fn replies_to_an_earlier_startup_check_are_ignored() {
     let mut world = world();
     let told = Testimony { start: 4, known: None, removed: false, serves: false, heard: None, away: false, index: 0 };
     world.hear_testimony(A, told);
@@ -303,7 +303,7 @@ fn a_testimony_answers_the_question_at_hand() {
 /// T4: if the store's deltas reach a lower revision than before, later deltas cannot be restored until there is a new
 /// snapshot.
 #[test]
-fn a_record_that_got_shorter_is_cut_off() {
+fn shortened_delta_chain_is_recorded_as_a_gap() {
     let mut world = world();
     let lineage = lineage(1, LineageState::Live);
     let place = Place {

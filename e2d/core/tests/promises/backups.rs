@@ -26,7 +26,7 @@ fn beside_an_absent_leader(seconds: u64) -> World {
 /// T4, S21: while the leader's e2d is down, another node takes the snapshots, and all nodes report that membership is
 /// unmanaged.
 #[test]
-fn an_unattended_leader_stops_no_backup() {
+fn follower_takes_snapshots_while_the_leader_is_unsupervised() {
     let plan = plan::plan(&beside_an_absent_leader(61));
     assert_eq!(plan.backup, Some(Action::Archive), "{}", plan.report);
     assert!(plan.report.to_string().contains("(LeaderUnsupervised)"), "{}", plan.report);
@@ -39,7 +39,7 @@ fn an_unattended_leader_stops_no_backup() {
 
 /// T4, S17: if the leader cannot access the backup store, another node takes over the backups after a minute.
 #[test]
-fn a_leader_that_does_not_see_the_store_is_stood_in_for() {
+fn follower_takes_snapshots_if_the_leader_cannot_reach_the_store() {
     let archives = |seconds| {
         let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
         let mut world = worlds::follower(&live);
@@ -55,7 +55,7 @@ fn a_leader_that_does_not_see_the_store_is_stood_in_for() {
 
 /// S15: an unverified snapshot does not count, because its node may have died before reading it back.
 #[test]
-fn an_archive_that_was_never_verified_is_due() {
+fn unverified_snapshot_does_not_postpone_the_next_one() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     world.archived = None;
@@ -70,7 +70,7 @@ fn an_archive_that_was_never_verified_is_due() {
 /// S14, S15: another cluster's snapshots in the same store do not postpone this cluster's. If no lineage object shows
 /// which cluster owns the store, nothing is written to it, and the mismatch is reported.
 #[test]
-fn archives_of_another_cluster_are_not_counted() {
+fn snapshots_of_another_cluster_are_not_counted() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let theirs = Lineage { lineage: LineageId(0xb0b), ..lineage.clone() };
     let mut world = worlds::leader(&lineage);
@@ -93,7 +93,7 @@ fn archives_of_another_cluster_are_not_counted() {
 /// S14, S15: a snapshot that this process took is retaken if it disappears from the store. A recent one gets a grace
 /// period, because the listing may be stale.
 #[test]
-fn an_archive_that_was_lost_is_taken_anew() {
+fn lost_snapshot_is_retaken() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     let due = |world: &mut World, seconds: u64, shown: Vec<ArchiveSeen>| {
@@ -112,7 +112,7 @@ fn an_archive_that_was_lost_is_taken_anew() {
 
 /// S15: a snapshot is due at the start of each epoch, even if this process has just taken one in the previous epoch.
 #[test]
-fn an_epoch_begins_with_an_archive() {
+fn new_epoch_starts_with_a_snapshot() {
     let first = lineage(1, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&first);
     world.archived = Some(Seen { value: Revision(80), at: ago(1) });
@@ -128,7 +128,7 @@ fn an_epoch_begins_with_an_archive() {
 
 /// S14: if the store is rolled back to an older lineage object, a cluster with quorum rewrites it.
 #[test]
-fn a_store_that_went_back_is_written_again() {
+fn rolled_back_lineage_object_is_rewritten() {
     let lineage = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let mut world = worlds::leader(&lineage);
     let old = worlds::lineage(3, 1, LineageState::Live, ClaimKind::Birth);
@@ -147,7 +147,7 @@ fn a_store_that_went_back_is_written_again() {
 /// S14, S17: an empty node refuses to run with another cluster's store. A node with data continues, because it does not
 /// need the store.
 #[test]
-fn a_store_of_another_cluster_ends_an_empty_node_alone() {
+fn foreign_store_stops_only_an_empty_node() {
     let foreign = |world: &mut World| world.see_store(Err(Trouble::ForeignOwner("marked with another key".to_owned())));
     let mut empty = worlds::quiet(3, true);
     foreign(&mut empty);
@@ -162,7 +162,7 @@ fn a_store_of_another_cluster_ends_an_empty_node_alone() {
 /// S6, S14: if the disk and the store belong to different lineages, the node exits without starting etcd, quarantining
 /// data or writing. A member that is already serving continues.
 #[test]
-fn data_beside_another_lineage_is_refused_untouched() {
+fn lineage_mismatch_refuses_to_start_and_keeps_the_data() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let theirs = Lineage { lineage: LineageId(0xb0b), ..lineage.clone() };
     let (disk, store) = (lineage.lineage.to_string(), theirs.lineage.to_string());
@@ -180,7 +180,7 @@ fn data_beside_another_lineage_is_refused_untouched() {
 
 /// S14, S21: another cluster's lineage object in this cluster's store is reported and not overwritten.
 #[test]
-fn another_lineage_in_the_store_is_left_alone() {
+fn foreign_lineage_object_is_not_overwritten() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     world.archived = None;
@@ -195,7 +195,7 @@ fn another_lineage_in_the_store_is_left_alone() {
 /// S15: a restore prefers verified snapshots, and reports a newer unverified one that it skips. If none is verified, it
 /// uses the newest.
 #[test]
-fn a_restore_says_what_was_not_verified() {
+fn restore_reports_unverified_snapshots() {
     let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let decide = |archives, tries| {
         let mut world = worlds::quiet(3, true);
@@ -232,7 +232,7 @@ fn a_restore_says_what_was_not_verified() {
 /// S14, S16: the node that takes the snapshots also prunes periodically, but not under another claim or during a hold.
 /// It prunes even when snapshots fail, because the store may be full.
 #[test]
-fn backups_are_deleted_by_whoever_takes_them() {
+fn node_that_takes_snapshots_also_prunes() {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let mut world = worlds::leader(&live);
     let deletes = |world: &World| plan::plan(world).backup == Some(Action::Prune);

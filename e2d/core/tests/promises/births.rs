@@ -62,7 +62,7 @@ proptest! {
 
     /// S2: checks each part of the proof independently of the planner.
     #[test]
-    fn a_birth_has_proof_that_there_is_nothing_to_lose(scene in scenes_of(BEGINNINGS)) {
+    fn bootstrap_requires_proof_that_no_data_exists(scene in scenes_of(BEGINNINGS)) {
         let Scene(world) = &scene;
         let Some(claim) = birth(world).filter(|claim| claim.claim.kind != ClaimKind::Restore) else { return Ok(()) };
         prop_assert!(world.policy.has_store && world.trouble.is_none() && !world.store_is_outdated);
@@ -108,7 +108,7 @@ proptest! {
 
     /// S1, S3, S7: a new epoch is claimed only when every stored member of the old one is accounted for.
     #[test]
-    fn an_epoch_ends_on_proof_about_every_member(scene in scenes_of(BEGINNINGS)) {
+    fn new_epoch_requires_proof_for_every_member(scene in scenes_of(BEGINNINGS)) {
         let Scene(world) = &scene;
         let (Some(claim), Some(old)) = (claim(world), world.lineage()) else { return Ok(()) };
         if world.policy.follows == Some(old.lineage) && world.store_view().is_some_and(|view| view.lineage.is_none()) {
@@ -159,7 +159,7 @@ fn ready() -> World {
 
 /// S2: any missing or failed precondition blocks the bootstrap.
 #[test]
-fn a_birth_waits_for_each_part_of_its_proof() {
+fn bootstrap_waits_for_each_precondition() {
     type Change = fn(&mut World);
     assert!(birth(&ready()).is_some());
     let changes: &[(&str, Change)] = &[
@@ -202,7 +202,7 @@ fn a_birth_waits_for_each_part_of_its_proof() {
 
 /// S1: nodes that see the same peers choose the same initial members, round-robin across zones.
 #[test]
-fn founders_are_chosen_alike_by_all() {
+fn all_nodes_choose_the_same_initial_members() {
     let zones = ["c", "c", "a", "b", "b"];
     let words: Vec<Word> = (1..=5).map(|n| Word { zone: Some(zones[n - 1].to_owned()), ..word(n, node(n)) }).collect();
     let chosen = |me: usize| {
@@ -225,7 +225,7 @@ fn founders_are_chosen_alike_by_all() {
 
 /// Two nodes at one address are the same machine or a misconfiguration, so they count as one initial member.
 #[test]
-fn an_address_founds_once() {
+fn initial_members_need_distinct_addresses() {
     let mut world = ready();
     let stranger = world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap();
     stranger.peer_url = worlds::url(2);
@@ -234,7 +234,7 @@ fn an_address_founds_once() {
 
 /// S2: data of unknown origin must not be quarantined, so its node cannot be an initial member.
 #[test]
-fn who_holds_unknown_data_is_no_founder() {
+fn node_with_unknown_data_is_not_an_initial_member() {
     let (mut world, _) = all_gone();
     assert_eq!(claim(&world).unwrap().claim.founders.len(), 3);
     world.peers.get_mut(&node(43)).unwrap().word.as_mut().unwrap().has_data = true;
@@ -244,7 +244,7 @@ fn who_holds_unknown_data_is_no_founder() {
 
 /// The first eligible node claims immediately. Each later one waits longer, in case the earlier ones do nothing.
 #[test]
-fn who_sees_an_empty_store_claims_by_turns() {
+fn bootstrap_claims_are_staggered() {
     let second = |steady: u64, first: StoreWord| {
         let mut world = ready();
         world.identity.as_mut().unwrap().node = node(9);
@@ -260,7 +260,7 @@ fn who_sees_an_empty_store_claims_by_turns() {
 
 /// S1 without a store: an initial member starts only after it has seen the vote of every node in the proposal.
 #[test]
-fn a_birth_by_vows_waits_for_every_vow() {
+fn bootstrap_by_vote_waits_for_every_vote() {
     let mut world = ready();
     (world.policy.has_store, world.store) = (false, None);
     let founders: BTreeSet<NodeId> = (1..=3).map(node).collect();
@@ -302,7 +302,7 @@ fn all_gone() -> (World, Lineage) {
 /// S7, S15, S9: all initial members restore the newest verified snapshot. The revision is bumped once for each epoch
 /// since it was taken.
 #[test]
-fn a_restore_names_one_archive_for_all() {
+fn restore_claim_names_the_newest_verified_snapshot() {
     let (mut world, old) = all_gone();
     let source = claim(&world).unwrap().claim.source.unwrap();
     assert_eq!((source.archive, source.bump), (archive(&old, 30, node(2), true).id, 1_000_000_000));
@@ -329,7 +329,7 @@ fn a_restore_names_one_archive_for_all() {
 /// key, so no older one is restored instead. It does not block the restore if it is older than the chosen one, or
 /// another cluster's.
 #[test]
-fn nothing_older_takes_the_place_of_what_cannot_be_opened() {
+fn unreadable_newer_snapshot_blocks_the_restore() {
     let (mut world, old) = all_gone();
     let closed = |lineage, epoch, revision| ClosedArchive {
         lineage,
@@ -357,7 +357,7 @@ fn nothing_older_takes_the_place_of_what_cannot_be_opened() {
 /// S16: an epoch that ends without a snapshot of its own falls back to its restore source or an older snapshot. It
 /// never uses one that a node of the previous epoch wrote or verified later.
 #[test]
-fn a_restore_does_not_reach_past_its_base() {
+fn restore_ignores_snapshots_newer_than_the_previous_source() {
     let (mut world, first) = all_gone();
     let base = archive(&first, 30, node(2), true);
     let source = Source { archive: base.id, epoch: first.epoch, revision: base.revision, bump: 1 };
@@ -394,7 +394,7 @@ fn a_restore_does_not_reach_past_its_base() {
 
 /// S3: an unreachable member is not proved gone, and a reachable node with the epoch's data blocks a restore.
 #[test]
-fn a_restore_waits_for_whoever_may_have_the_data() {
+fn restore_waits_for_nodes_that_may_have_data() {
     let (mut silent, _) = all_gone();
     silent.forget_peer(node(43));
     let report = plan::plan(&silent).report.to_string();
@@ -421,7 +421,7 @@ fn a_restore_waits_for_whoever_may_have_the_data() {
 /// S3: a member has no data of the epoch if it was stored before its first start, is at its own address, and has
 /// reported an empty disk for a while. Any other member may have data.
 #[test]
-fn a_newcomer_that_never_started_does_not_hold_a_restore_up() {
+fn member_that_never_started_does_not_block_a_restore() {
     let (_, mut old) = all_gone();
     old.members.iter_mut().zip([51, 52, 53]).for_each(|(member, n)| member.node = Some(node(n)));
     let restores = |old: &Lineage, me: NodeId, listens: u64, third: Word| {
@@ -473,7 +473,7 @@ fn stuck() -> (World, Lineage) {
 /// S13: a restore has no fixed timeout, because its duration depends on the data. An initial member that is restoring
 /// or has just finished counts as progress; one that shows no change for minutes does not.
 #[test]
-fn a_long_restore_is_waited_for() {
+fn claim_is_kept_while_the_restore_makes_progress() {
     let replaced = |change: &dyn Fn(&mut World)| {
         let (mut world, _) = stuck();
         change(&mut world);
@@ -508,7 +508,7 @@ fn a_long_restore_is_waited_for() {
 
 /// S20: a stalled claim is not replaced while a reachable peer has not reported its state.
 #[test]
-fn a_stuck_claim_is_replaced_when_everybody_was_heard() {
+fn stalled_claim_is_replaced_only_after_all_peers_report() {
     let (world, stuck) = stuck();
     let next = claim(&world).unwrap();
     assert_eq!((next.epoch, next.claim.source), (Epoch(3), stuck.claim.source), "the same source, another try");
@@ -522,7 +522,7 @@ fn a_stuck_claim_is_replaced_when_everybody_was_heard() {
 
 /// S13: only the node whose store differs from the others' exits. Nodes that share a store continue.
 #[test]
-fn a_store_of_its_own_is_its_own_trouble() {
+fn only_the_node_with_a_different_store_exits() {
     let (mut world, old) = all_gone();
     let wanted = claim(&world);
     assert!(wanted.is_some());
@@ -539,7 +539,7 @@ fn a_store_of_its_own_is_its_own_trouble() {
 /// S13, S14: deleting a running cluster's lineage object, or its whole store, makes no node exit, because the leader
 /// rewrites the object. A node whose store keeps lacking it still exits.
 #[test]
-fn an_object_that_was_removed_ends_nobody() {
+fn deleted_lineage_object_makes_no_node_exit() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::quiet(3, true);
     world.me.peer_url = worlds::url(9);
@@ -573,7 +573,7 @@ fn an_object_that_was_removed_ends_nobody() {
 
 /// S13: a gated initial member that cannot reach the other members' etcd delays a restore by five seconds at most.
 #[test]
-fn a_founder_that_lags_is_not_waited_for() {
+fn lagging_initial_member_delays_a_restore_only_briefly() {
     let forming = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
     let mut world = worlds::leader(&forming);
     (world.state.phase, world.state.opened) = (Phase::Founding, false);
@@ -595,7 +595,7 @@ fn a_founder_that_lags_is_not_waited_for() {
 
 /// S13: a node that failed to restore is left out of the next claim, as long as enough others remain.
 #[test]
-fn who_cannot_found_is_left_out_of_the_next_claim() {
+fn failed_initial_member_is_left_out_of_the_next_claim() {
     let (mut world, stuck) = stuck();
     let chosen = |world: &World| -> Vec<NodeId> {
         claim(world).unwrap().claim.founders.into_iter().map(|founder| founder.node).collect()
@@ -610,7 +610,7 @@ fn who_cannot_found_is_left_out_of_the_next_claim() {
 
 /// A seal counts only for the version of the lineage object under which it was made.
 #[test]
-fn a_seal_counts_under_its_own_seq_alone() {
+fn seal_counts_only_for_its_own_seq() {
     let sealed = |seal: u64| {
         let (mut world, old) = all_gone();
         let mut told = member_word(&old, 3);

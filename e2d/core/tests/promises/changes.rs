@@ -24,7 +24,7 @@ fn leader(shown: impl FnOnce(&Lineage) -> Vec<ArchiveSeen>) -> (World, Lineage) 
 }
 
 #[test]
-fn the_leader_records_from_where_the_record_ends() {
+fn leader_writes_deltas_from_the_end_of_the_chain() {
     let shown =
         |live: &Lineage| vec![leading_to(75, archive(live, 60, node(1), true)), archive(live, 90, node(1), false)];
     let (mut world, live) = leader(shown);
@@ -60,7 +60,7 @@ fn saving_peer_progress_does_not_interrupt_deltas() {
 /// T4: after a gap in the deltas, later writes cannot be restored without a new snapshot, so exactly one is taken
 /// immediately.
 #[test]
-fn a_record_that_breaks_off_makes_an_archive_due() {
+fn gap_in_the_deltas_triggers_one_snapshot() {
     let (mut world, live) = leader(|live| vec![leading_to(75, archive(live, 60, node(1), true))]);
     world.archived = Some(Seen { value: Revision(60), at: ago(20) });
     assert_eq!(plan::plan(&world).backup, None);
@@ -103,7 +103,7 @@ fn restores(world: &World) -> Option<(Epoch, i64)> {
 
 /// S3: the restore uses the snapshot whose deltas reach the highest revision, and replays all of them.
 #[test]
-fn the_newest_data_is_restored_and_not_the_newest_archive() {
+fn restore_uses_the_highest_reachable_revision() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let shown = vec![
         leading_to(75, archive(&live, 60, node(1), true)),
@@ -123,7 +123,7 @@ fn the_newest_data_is_restored_and_not_the_newest_archive() {
 
 /// S16: an ended epoch's backups count only up to the revision that the next epoch was restored from.
 #[test]
-fn what_was_recorded_after_the_end_is_no_past() {
+fn backups_written_after_an_epoch_ended_are_not_restored() {
     let first = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let base = archive(&first, 60, node(1), true);
     let mut live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
@@ -140,7 +140,7 @@ fn what_was_recorded_after_the_end_is_no_past() {
 /// T4, S15: weeks of an epoch's writes are not discarded just because no node had the disk space to verify its
 /// snapshots.
 #[test]
-fn an_epoch_that_was_never_verified_is_read_back_first() {
+fn unverified_snapshot_of_the_last_epoch_is_verified_first() {
     let first = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let base = archive(&first, 60, node(1), true);
@@ -155,7 +155,7 @@ fn an_epoch_that_was_never_verified_is_read_back_first() {
 
 /// S9: restoring a much older snapshot still bumps the revision above any that clients have seen.
 #[test]
-fn who_goes_back_begins_above_what_was_seen() {
+fn restoring_an_old_snapshot_bumps_above_the_latest_revision() {
     let (world, live) =
         leader(|live| vec![archive(live, 100, node(1), true), archive(live, 1_500_000_000, node(1), true)]);
     let will = Will::Restore { archive: archive(&live, 100, node(1), true).id, revision: None };
@@ -166,7 +166,7 @@ fn who_goes_back_begins_above_what_was_seen() {
 
 /// S17: one failed store poll every 100 seconds does not prevent a resume.
 #[test]
-fn a_look_that_fails_now_and_then_stops_no_resume() {
+fn occasional_failed_poll_does_not_block_a_resume() {
     let mut live = lineage(3, 1, LineageState::Paused, ClaimKind::Birth);
     let kept = archive(&live, 60, node(1), true);
     live.ending = Some(Ending { next: Next::GoOn, lost: vec![], by: "me".into(), automatic: false });

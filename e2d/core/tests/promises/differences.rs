@@ -24,7 +24,7 @@ fn member(n: usize) -> MemberId {
 /// A member that diverges from the majority is removed for a resync, if quorum survives without it. A diverged leader
 /// stops, so that a new leader decides.
 #[test]
-fn who_differs_from_a_majority_is_filled_again() {
+fn member_that_diverges_from_the_majority_is_resynced() {
     let stray = |n: usize| Accord { strays: [member(n)].into(), ..Accord::default() };
     let mut world = compared(stray(3));
     let removes = |world: &World| match plan::plan(world).members {
@@ -48,7 +48,7 @@ fn who_differs_from_a_majority_is_filled_again() {
 /// If no majority agrees, an operator must decide, and no backup is taken. etcd's CORRUPT alarm is disarmed once all
 /// members agree again.
 #[test]
-fn what_nobody_vouches_for_is_not_backed_up() {
+fn backups_stop_until_the_members_hashes_agree() {
     let backs_up = |accord: Accord| {
         let mut world = compared(accord);
         world.archived = None;

@@ -36,7 +36,7 @@ fn drills(world: &World) -> bool {
 /// S15: one follower runs the restore drill, or the only member of a single-node cluster. It delays neither snapshots
 /// nor membership changes.
 #[test]
-fn one_follower_restores_for_practice() {
+fn one_follower_runs_the_drill() {
     let of = live(3);
     let world = beside(worlds::follower(&of), &of, None);
     let newest = archive(&of, 70, node(2), true).id;
@@ -81,7 +81,7 @@ fn a_drill_is_due_when_the_last_is_old() {
 
 /// S21: a drill is postponed, with a reported reason, while a member is down or disk space is insufficient.
 #[test]
-fn a_drill_waits_for_members_and_for_room() {
+fn drill_waits_for_members_and_disk_space() {
     let of = live(3);
     let world = beside(worlds::follower(&of), &of, None);
     let waits = |world: &World, what: &str| {

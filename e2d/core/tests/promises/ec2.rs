@@ -70,7 +70,7 @@ fn absence_needs_a_later_launch_or_ten_minutes_without_a_failed_query() {
 }
 
 #[test]
-fn absence_proves_nothing_from_the_wrong_place_or_without_a_record() {
+fn absence_proves_nothing_from_another_region_or_without_launch_info() {
     assert!(!poll(&mut asker(launch("b", "r", 9_999)), 60, true, None));
     assert!(!poll(&mut asker(launch("a", "s", 9_999)), 60, true, None));
     let mut world = asker(launch("a", "r", 9_999));
@@ -229,7 +229,7 @@ fn the_launch_hook_times_out_if_running_members_are_unreachable() {
 }
 
 #[test]
-fn the_same_address_in_another_region_is_no_successor() {
+fn same_address_in_another_region_is_not_a_replacement() {
     for (region, is_gone) in [("r", true), ("s", false)] {
         let mut world = asker(launch("a", region, 0));
         world.me.peer_url = worlds::url(3);

@@ -54,7 +54,7 @@ fn newcomer(data: DataDir) -> (World, Lineage) {
 /// A joining member whose etcd never reached the cluster has sent no raft message. Once the other members are gone, it
 /// must not block their restore.
 #[test]
-fn a_newcomer_that_joined_nobody_is_free_again() {
+fn joining_member_without_a_log_retires_once_the_others_are_gone() {
     for data in [DataDir::Empty, DataDir::Unlogged("a database of 24576 bytes and no log".to_owned())] {
         let (mut world, live) = newcomer(data.clone());
         meet(&mut world, 1, successor(&live, 1), HOUR);
@@ -87,7 +87,7 @@ fn late_founders(told: impl FnOnce(&mut Word)) -> (World, Lineage) {
 
 /// Late initial members that never ran do not wait for each other, because they have no data that the snapshot lacks.
 #[test]
-fn late_founders_do_not_wait_for_one_another() {
+fn late_initial_members_do_not_wait_for_each_other() {
     let (world, live) = late_founders(|_| {});
     assert!(gives_up(&world), "{}", plan::plan(&world).report);
     assert!(!gives_up(&late_founders(|late| late.past = Past::Ran).0), "it may have something");
@@ -115,7 +115,7 @@ fn late_founders_do_not_wait_for_one_another() {
 /// An initial member whose address changed before it served retires its ID once other members serve, and waits until
 /// then.
 #[test]
-fn a_founder_that_moved_gives_way() {
+fn moved_initial_member_retires_once_others_serve() {
     for (kind, ran) in [(ClaimKind::Birth, false), (ClaimKind::Restore, true)] {
         let live = lineage(3, 2, LineageState::Live, kind);
         let mut world = worlds::settled(&live, Phase::Founding);
@@ -139,7 +139,7 @@ fn a_founder_that_moved_gives_way() {
 /// disk lost only after the time that an attachment could take. On the member's own machine, a missing mount never
 /// does.
 #[test]
-fn a_disk_may_be_on_its_way_to_another_machine() {
+fn restore_waits_for_a_volume_that_may_be_reattached() {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     live.members.iter_mut().for_each(|member| member.mounted = true);
     let restores = |minutes: u64, same_machine: bool, mounted: bool| {
@@ -165,7 +165,7 @@ fn a_disk_may_be_on_its_way_to_another_machine() {
 /// S4: after a restore, the initial members restart one at a time to open to clients. Each waits while another is
 /// loading, because stopping would break quorum. The timeout is shorter for a member that answers but does not serve.
 #[test]
-fn a_founder_that_loads_is_waited_for() {
+fn reopening_waits_for_a_member_that_is_loading() {
     let live = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     let stops = |etcd: EtcdWord, answers: bool, seconds: u64| {
         let mut world = worlds::leader(&live);
@@ -184,7 +184,7 @@ fn a_founder_that_loads_is_waited_for() {
 
 /// While a peer reports a newer lineage object whose copy has not arrived yet, no restore is based on the older one.
 #[test]
-fn a_restore_waits_for_news_of_a_newer_version() {
+fn restore_waits_for_a_newer_lineage_object_that_a_peer_reports() {
     let old = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::quiet(3, true);
     world.identity.as_mut().unwrap().node = node(41);
@@ -203,7 +203,7 @@ fn a_restore_waits_for_news_of_a_newer_version() {
 /// S1, S13: without a store, the leader updates the member list in its own copy of the lineage object, and gossip
 /// spreads it.
 #[test]
-fn without_a_store_the_record_is_in_the_copies() {
+fn leader_updates_the_gossiped_member_list_without_a_store() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&live);
     (world.policy.has_store, world.store) = (false, None);
@@ -241,7 +241,7 @@ fn without_a_store_the_record_is_in_the_copies() {
 /// Without a store, a cluster can never reach quorum once most of its initial members have bootstrapped another. The
 /// remaining nodes join that one.
 #[test]
-fn who_is_left_by_a_stillborn_cluster_joins_the_other() {
+fn node_follows_a_majority_that_bootstrapped_another_cluster() {
     let dead = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut lives = dead.clone();
     (lives.lineage, lives.claim.nonce, lives.nonce) =
@@ -280,7 +280,7 @@ fn who_is_left_by_a_stillborn_cluster_joins_the_other() {
 /// Two nodes that adopt the same etcd cluster can give it different lineage IDs, for example if only one has a store.
 /// That does not mean that a member has left.
 #[test]
-fn another_name_for_the_same_cluster_leaves_nobody() {
+fn other_lineage_id_for_the_same_cluster_is_not_a_departure() {
     let mut named = lineage(3, 1, LineageState::Live, ClaimKind::Adopt);
     named.claim.adopted = Some(e2d_core::id::ClusterId(0xadd));
     let mut world = worlds::leader(&named);

@@ -99,7 +99,7 @@ proptest! {
 
     /// S4: after any removal or promotion, a majority of the voters is reachable.
     #[test]
-    fn a_majority_of_the_resulting_voters_is_here(scene in scenes_of(CHANGES)) {
+    fn majority_of_the_resulting_voters_is_reachable(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
         let Some(action) = plan::plan(world).members.filter(|action| matches!(action.kind(), Kind::Remove | Kind::Promote)) else { return Ok(()) };
         let voters = voters_after(world, &action);
@@ -109,7 +109,7 @@ proptest! {
 
     /// S1: with a store, every majority of the resulting voters includes a member of the stored member list.
     #[test]
-    fn the_record_meets_every_majority_of_the_voters(scene in scenes_of(CHANGES)) {
+    fn stored_member_list_intersects_every_majority(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
         let Some(action) = plan::plan(world).members.filter(changes).filter(|_| world.policy.has_store) else { return Ok(()) };
         let learner = |id: MemberId| listed(world).iter().any(|member| member.id == id && member.learner);
@@ -126,7 +126,7 @@ proptest! {
 
     /// S5: membership changes one step at a time, and while a member is unreachable the only change is a removal.
     #[test]
-    fn nobody_joins_while_another_member_is_away(scene in scenes_of(CHANGES)) {
+    fn no_member_joins_while_another_is_unreachable(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
         let plan = plan::plan(world);
         prop_assert!(plan.node.as_ref().is_none_or(|action| !changes(action)));
@@ -144,7 +144,7 @@ proptest! {
 
     /// S10: a new member joins as a learner, and is promoted only after it reports that it has caught up.
     #[test]
-    fn who_is_promoted_has_caught_up(scene in scenes_of(CHANGES)) {
+    fn promoted_learner_has_caught_up(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
         let Some(Action::Promote { member: id }) = plan::plan(world).members else { return Ok(()) };
         let learner = listed(world).iter().find(|member| member.id == id);
@@ -156,7 +156,7 @@ proptest! {
 
     /// S6, S12: a removal states its evidence, and that evidence is sufficient.
     #[test]
-    fn a_removal_rests_on_both_witnesses_or_on_a_proof(scene in scenes_of(CHANGES)) {
+    fn removal_needs_both_failure_detectors_or_proof_of_loss(scene in scenes_of(CHANGES)) {
         let Scene(world) = &scene;
         let Some(Action::Remove(evidence)) = plan::plan(world).members else { return Ok(()) };
         let id = evidence.subject().member;
@@ -183,7 +183,7 @@ proptest! {
 
     /// S6: data is quarantined only after its node ID is retired, or if it never served clients.
     #[test]
-    fn data_is_set_aside_on_evidence_alone(scene in scenes_of(ENDS)) {
+    fn data_is_quarantined_only_with_evidence(scene in scenes_of(ENDS)) {
         let Scene(world) = &scene;
         let Some(Action::Quarantine(evidence)) = plan::plan(world).node else { return Ok(()) };
         prop_assert_eq!(Some(evidence.subject().node), world.node());
@@ -224,7 +224,7 @@ fn removes(world: &World) -> Option<MemberId> {
 
 /// S12: both gossip and etcd must have lost contact for the whole timeout.
 #[test]
-fn silence_of_one_witness_alone_removes_nobody() {
+fn one_failure_detector_alone_removes_no_member() {
     let (both, dead) = one_silent(300, 300);
     assert_eq!(removes(&both), Some(dead));
     assert_eq!(removes(&one_silent(4_000, 299).0), None, "etcd heard it");
@@ -240,7 +240,7 @@ fn silence_of_one_witness_alone_removes_nobody() {
 /// Gossip considered the peer alive on other nodes' reports, although this node had long received nothing from it
 /// directly.
 #[test]
-fn silence_in_gossip_begins_when_gossip_holds_it_dead() {
+fn gossip_timeout_starts_when_the_peer_is_declared_dead() {
     let (mut world, dead) = one_silent(4_000, 4_000);
     let peer = world.peers[&node(3)].clone();
     world.peers.get_mut(&node(3)).unwrap().alive = true;
@@ -253,7 +253,7 @@ fn silence_in_gossip_begins_when_gossip_holds_it_dead() {
 /// S20: successful linearizable reads prove that a majority is reachable, so peer traffic counters that show otherwise
 /// are stale.
 #[test]
-fn counters_that_were_not_read_remove_nobody() {
+fn stale_peer_traffic_counters_remove_no_member() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let (mut world, _) = one_silent(4_000, 4_000);
     // Two voters are left, and gossip has lost the other one.
@@ -277,7 +277,7 @@ fn counters_that_were_not_read_remove_nobody() {
 
 /// A node with another ID at a member's address proves that member gone, but only if it is heard directly.
 #[test]
-fn a_successor_proves_death_at_once_and_a_lost_mount_does_not() {
+fn replacement_proves_loss_immediately_but_a_missing_mount_does_not() {
     let (mut world, dead) = one_silent(5, 5);
     assert_eq!(removes(&world), None);
     meet(&mut world, 3, word(3, node(43)), Duration::from_secs(1));
@@ -298,7 +298,7 @@ fn a_successor_proves_death_at_once_and_a_lost_mount_does_not() {
 /// S13: an initial member that never ran has no name in etcd's member list. The stored list has its node ID, so it can
 /// still be replaced.
 #[test]
-fn a_founder_that_never_ran_can_be_replaced() {
+fn initial_member_that_never_ran_can_be_replaced() {
     let (mut world, dead) = one_silent(5, 5);
     world.etcd.members.iter_mut().for_each(|seen| seen.value[2].name.clear());
     world.recall.lineage.iter_mut().for_each(|lineage| lineage.members[2].started = false);
@@ -311,7 +311,7 @@ fn a_founder_that_never_ran_can_be_replaced() {
 
 /// T4: backups continue while a member is down, which is when they are needed most.
 #[test]
-fn a_backup_waits_for_no_member() {
+fn backups_continue_while_a_member_is_down() {
     let (mut world, _) = one_silent(20, 20);
     world.archived = None;
     let plan = plan::plan(&noted(&world));
@@ -321,7 +321,7 @@ fn a_backup_waits_for_no_member() {
 
 /// S13: membership changes do not wait for a backup. A large one takes minutes, and one to a hung store never finishes.
 #[test]
-fn no_member_waits_for_a_backup() {
+fn removal_does_not_wait_for_a_backup() {
     let (mut world, dead) = one_silent(4_000, 4_000);
     world.archived = None;
     let plan = plan::plan(&noted(&world));
@@ -331,7 +331,7 @@ fn no_member_waits_for_a_backup() {
 
 /// S4: with two of three members unreachable, neither is removed, even if one is proved gone.
 #[test]
-fn a_removal_that_would_cost_the_quorum_waits() {
+fn removal_waits_if_it_would_break_quorum() {
     let (mut world, dead) = one_silent(4_000, 4_000);
     let second = world.members().unwrap()[1].id;
     world.etcd.heard.insert(second, ago(4));
@@ -345,7 +345,7 @@ fn a_removal_that_would_cost_the_quorum_waits() {
 
 /// S5: etcd itself would accept a new member while a voter is down, and the next failure would then break quorum.
 #[test]
-fn nobody_is_added_beside_a_member_that_is_away() {
+fn no_learner_is_added_while_a_voter_is_unreachable() {
     let (mut world, dead) = one_silent(20, 20);
     world.policy.size = 5;
     let known = world.lineage().map(worlds::known);
@@ -359,7 +359,7 @@ fn nobody_is_added_beside_a_member_that_is_away() {
 /// S6: evidence for a quarantine can be constructed only for a disk that is retired or never served, whichever decision
 /// asks for it.
 #[test]
-fn evidence_about_data_is_made_of_the_disks_own_word() {
+fn quarantine_evidence_requires_a_retired_or_unserved_disk() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     for phase in [Phase::Empty, Phase::Founding, Phase::Joining, Phase::Member, Phase::Sealed, Phase::Abandoned] {
         for opened in [false, true] {
@@ -374,7 +374,7 @@ fn evidence_about_data_is_made_of_the_disks_own_word() {
 /// S1: voters that are missing from the stored member list must not form a majority, or a new epoch could start without
 /// accounting for them.
 #[test]
-fn a_promotion_waits_for_the_record() {
+fn promotion_waits_for_the_stored_member_list() {
     let (mut world, learner) = caught_up();
     assert_eq!(plan::plan(&world).members, Some(Action::Promote { member: learner }));
     // The store is unreachable, and its member list has only one of the three members.
@@ -400,7 +400,7 @@ fn caught_up() -> (World, MemberId) {
 
 /// S12: a new leader has not monitored the followers for long enough to consider any of them unreachable.
 #[test]
-fn a_new_leader_listens_before_it_calls_anybody_silent() {
+fn new_leader_waits_a_full_timeout_before_removing_a_member() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     let mute = lineage.founder_member(&founder(3));
@@ -418,7 +418,7 @@ fn a_new_leader_listens_before_it_calls_anybody_silent() {
 /// S12: a replacement at a member's address counts only after etcd has received nothing from that member for a short
 /// time.
 #[test]
-fn a_successor_beside_a_living_etcd_replaces_nobody() {
+fn replacement_is_ignored_while_etcd_hears_the_old_member() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     let old = lineage.founder_member(&founder(3));
@@ -438,7 +438,7 @@ fn a_successor_beside_a_living_etcd_replaces_nobody() {
 
 /// S13: a node that was invited and never joined does not block other nodes from joining.
 #[test]
-fn a_seat_that_was_not_taken_goes_to_another() {
+fn unused_member_slot_is_offered_to_another_node() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     world.policy.size = 5;
@@ -474,7 +474,7 @@ fn a_learner_that_stalls_is_removed_by_a_new_leader_too() {
 
 /// S10: a leader that did not add a learner does not remove it while it is still joining.
 #[test]
-fn a_learner_that_says_where_it_belongs_keeps_its_seat() {
+fn joining_learner_keeps_its_slot_under_a_new_leader() {
     let (mut world, learner) = caught_up();
     world.etcd.members.iter_mut().for_each(|seen| seen.value[2].name.clear());
     let lineage = world.recall.lineage.as_mut().unwrap();

@@ -67,7 +67,7 @@ proptest! {
 
     /// S1, S2, S3, S9: checks each part of the proof independently of the planner.
     #[test]
-    fn nothing_is_gone_on_with_that_may_live(scene in scenes_of(BEGINNINGS)) {
+    fn lost_lineage_is_not_restored_while_it_may_be_running(scene in scenes_of(BEGINNINGS)) {
         let Scene(world) = &scene;
         let Some(next) = follows(world) else { return Ok(()) };
         let Some(view) = world.store_view() else { return Err(TestCaseError::fail("the store was not seen")) };
@@ -92,7 +92,7 @@ proptest! {
 /// S3, S9, S15, S16: the restore skips far ahead in epochs, uses the newest snapshot, including that of a pause, and
 /// bumps the revision above any that a client saw. Other lineages' snapshots are ignored.
 #[test]
-fn a_lost_lineage_is_gone_on_with_by_order() {
+fn lost_lineage_is_restored_only_on_request() {
     let (mut world, kept) = lost();
     view(&mut world).archives.push(ArchiveSeen { lineage: LineageId(1), epoch: Epoch(9), ..kept });
     let next = follows(&world).unwrap();
@@ -105,7 +105,7 @@ fn a_lost_lineage_is_gone_on_with_by_order() {
 
 /// S3: the epoch may have continued after that final snapshot, with other writes at the same revisions.
 #[test]
-fn a_final_snapshot_that_contradicts_the_deltas_is_not_followed() {
+fn final_snapshot_that_contradicts_the_deltas_is_not_restored() {
     let (mut world, kept) = lost();
     world.compared(kept.id, Some(Revision(50)), Revision(50));
     assert!(follows(&world).unwrap().claim.source.is_some_and(|source| source.archive != kept.id));
@@ -113,7 +113,7 @@ fn a_final_snapshot_that_contradicts_the_deltas_is_not_followed() {
 
 /// S2: if the requested lineage has no backups, no empty cluster is bootstrapped instead.
 #[test]
-fn nothing_is_born_in_the_place_of_what_is_named() {
+fn missing_requested_lineage_blocks_bootstrap() {
     let (mut world, _) = lost();
     view(&mut world).archives.clear();
     assert!(does(&world).contains("(LineageNotFound)"), "{}", does(&world));
@@ -122,7 +122,7 @@ fn nothing_is_born_in_the_place_of_what_is_named() {
 /// S3: a snapshot from a later term wins over a sealed disk's final snapshot. An unreadable snapshot that may be newer
 /// blocks the restore.
 #[test]
-fn the_newest_is_gone_on_with() {
+fn lost_lineage_is_restored_from_the_newest_snapshot() {
     let (mut world, kept) = lost();
     let id = ArchiveId(Digest([5; 32]));
     let (revision, term) = (Revision(55), kept.term + 1);
@@ -136,7 +136,7 @@ fn the_newest_is_gone_on_with() {
 /// S13: nodes that still have a copy of the lineage object restore too, whatever its state, and count on from its
 /// epoch.
 #[test]
-fn who_remembers_the_lineage_goes_on_too() {
+fn nodes_with_a_lineage_copy_also_restore_it() {
     let (world, kept) = lost();
     for state in [LineageState::Live, LineageState::Forming, LineageState::Pausing, LineageState::Paused] {
         let mut remembers = world.clone();

@@ -301,7 +301,7 @@ proptest! {
     #![proptest_config(cases(30_000))]
 
     #[test]
-    fn ignorance_never_acts(scene in scenes()) {
+    fn missing_observation_never_causes_a_destructive_action(scene in scenes()) {
         check(&scene.0).map_err(TestCaseError::fail)?;
     }
 }

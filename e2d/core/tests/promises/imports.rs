@@ -49,7 +49,7 @@ fn does(world: &World) -> String {
 
 /// S2: e2d cannot tell which cluster these backups belong to, or whether that cluster is gone.
 #[test]
-fn old_backups_wait_for_an_order() {
+fn foreign_backups_are_imported_only_on_request() {
     assert!(does(&ready(vec![])).contains("(ImportRequired)"));
     assert!(does(&ready(vec![imported(50, false)])).contains("(ImportRequired)"));
 }
@@ -71,7 +71,7 @@ fn one_node_imports_for_all() {
 
 /// S7, S9, S15: the empty nodes start epoch 1 of the imported lineage from its newest verified snapshot.
 #[test]
-fn what_was_imported_is_begun_with() {
+fn epoch_1_starts_from_the_newest_verified_import() {
     let newest = imported(51, true);
     let world = ready(vec![imported(50, true), newest, imported(52, false)]);
     let Some(Action::WriteLineage { replaces: None, lineage }) = plan::plan(&world).node else {
@@ -86,7 +86,7 @@ fn what_was_imported_is_begun_with() {
 /// S2, S3, S15: a snapshot of an e2d epoch shows that a lineage object was lost, even if there is also an import. A
 /// newer unreadable snapshot is not skipped.
 #[test]
-fn nothing_is_begun_over_what_may_be_newer() {
+fn import_is_blocked_by_backups_that_may_be_newer() {
     let of_an_epoch = ArchiveSeen { epoch: Epoch(1), ..imported(10, true) };
     assert!(does(&ready(vec![imported(50, true), of_an_epoch])).contains("(OrphanedBackups)"));
     let mut world = ready(vec![imported(50, true)]);

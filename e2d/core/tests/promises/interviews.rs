@@ -54,7 +54,7 @@ fn newer(state: LineageState) -> Known {
 /// A disk may lack the last entries of its own final snapshot from a pause, because the other members never committed
 /// them.
 #[test]
-fn what_was_outvoted_does_not_hold_the_start_back() {
+fn final_snapshot_ahead_of_the_disk_does_not_block_the_start() {
     let mut world = answered();
     see_own_archive_ahead(&mut world);
     assert!(launch(&world).is_none());
@@ -85,7 +85,7 @@ fn a_detected_rollback_blocks_the_start_without_a_current_listing() {
 
 /// S11, S16: covers each objection that a peer or the store can raise.
 #[test]
-fn an_answer_that_knows_better_holds_the_start_back() {
+fn any_objection_blocks_the_start() {
     type Change = fn(&mut World);
     assert!(launch(&answered()).is_some());
     let changes: &[(&str, Change)] = &[
@@ -145,7 +145,7 @@ fn a_start_does_not_wait_for_the_store() {
 
 /// S13: a rolled-back member retires its data only if there is a quorum to resync from.
 #[test]
-fn data_that_went_back_is_given_up_only_where_it_comes_back() {
+fn rolled_back_data_is_retired_only_if_a_quorum_can_resync_it() {
     let gives_up = |serves: bool| {
         let mut world = answered();
         retell(&mut world, |told| {
@@ -172,7 +172,7 @@ fn a_removed_member_keeps_its_data_until_others_serve() {
 
 /// S4: a peer whose etcd has only just started does not assume that members it has not heard from are reachable.
 #[test]
-fn presence_is_what_was_heard_lately() {
+fn reply_reports_quorum_only_if_members_were_heard_recently() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     let question = Question { node: node(2), ..question(&world) };
@@ -193,7 +193,7 @@ fn question(world: &World) -> Question {
 /// S11, S20: a reported removal takes precedence, so that losing another reply is never what makes the node retire its
 /// data.
 #[test]
-fn a_removal_outweighs_news_of_an_epoch_that_forms() {
+fn removal_takes_precedence_over_a_forming_epoch() {
     let mut world = answered();
     let answers = &mut world.interview.as_mut().unwrap().answers;
     answers.get_mut(&node(2)).unwrap().known = Some(newer(LineageState::Forming));
@@ -204,7 +204,7 @@ fn a_removal_outweighs_news_of_an_epoch_that_forms() {
 
 /// S11: a node that has lost its member list keeps querying until a peer supplies one.
 #[test]
-fn a_disk_that_forgot_its_fellows_does_not_start_alone() {
+fn node_without_a_member_list_does_not_start_alone() {
     let mut world = answered();
     (world.recall.lineage, world.store) = (None, None);
     world.recall.members.clear();
@@ -220,7 +220,7 @@ fn a_disk_that_forgot_its_fellows_does_not_start_alone() {
 /// S11: an initial member's state may be a copy or a rollback of one that has since voted in raft, so it runs the
 /// startup check first. The exception is a bootstrap, in which no member starts before all have committed to the claim.
 #[test]
-fn a_promise_asks_before_it_starts() {
+fn initial_member_runs_the_startup_check_before_starting() {
     let forming = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
     let born = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     for (lineage, promised) in [(&forming, true), (&forming, false), (&born, false)] {
@@ -241,7 +241,7 @@ fn a_promise_asks_before_it_starts() {
 /// S11: a restored member polls the store before its first start, because the store may show that this disk ran before
 /// and was rolled back.
 #[test]
-fn a_restore_looks_at_the_store_before_its_first_start() {
+fn restored_member_polls_the_store_before_its_first_start() {
     let lineage = lineage(3, 2, LineageState::Forming, ClaimKind::Restore);
     let mut world = worlds::settled(&lineage, Phase::Founding);
     (world.state.start, world.state.ran, world.raised, world.lineage_since) = (4, false, Some(4), ago(1));
@@ -258,7 +258,7 @@ fn a_restore_looks_at_the_store_before_its_first_start() {
 /// S11: a peer that is not at its member's address may be a disk copy, whose original has seen more since. It flags
 /// this in its reply, which can then block a start but does not count towards the majority.
 #[test]
-fn a_witness_away_from_home_counts_against_alone() {
+fn reply_from_a_moved_disk_can_only_block_the_start() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&lineage, Phase::Member);
     let question = Question { node: node(1), boot: BootId(7), place: world.state.place.unwrap(), start: 4 };
@@ -284,7 +284,7 @@ fn a_witness_away_from_home_counts_against_alone() {
 
 /// S11: an initial member whose disk was rolled back retires its node ID if the epoch has not served clients yet.
 #[test]
-fn a_founder_that_went_back_gives_its_identity_up_while_nobody_is_served() {
+fn rolled_back_initial_member_retires_while_the_epoch_is_forming() {
     for state in [LineageState::Forming, LineageState::Live] {
         let lineage = lineage(3, 2, state, ClaimKind::Restore);
         let mut world = worlds::settled(&lineage, Phase::Founding);
@@ -302,7 +302,7 @@ fn a_founder_that_went_back_gives_its_identity_up_while_nobody_is_served() {
 /// S11: a disk copy, damaged or not, sends no startup check under its original's node ID. Peers would otherwise tell
 /// the original that it was rolled back.
 #[test]
-fn a_copy_asks_nothing() {
+fn disk_copy_sends_no_startup_check() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let damages = [None, Some(DataDir::Unreadable("a torn record".to_owned()))];
     for (damage, moved) in damages.into_iter().flat_map(|damage| [(damage.clone(), false), (damage, true)]) {
@@ -321,7 +321,7 @@ fn a_copy_asks_nothing() {
 /// S13: a joining member whose etcd wrote nothing, and whose slot has since gone to another node, queries its peers and
 /// retires its ID.
 #[test]
-fn a_newcomer_without_a_seat_begins_anew() {
+fn joining_member_that_lost_its_slot_retires_its_id() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&lineage, Phase::Joining);
     (world.state.start, world.data) = (1, Some(DataDir::Empty));
@@ -346,7 +346,7 @@ fn a_newcomer_without_a_seat_begins_anew() {
 /// S4, S20: a peer that served a while ago may have lost its data since, so retiring damaged data requires a recent
 /// reply.
 #[test]
-fn damaged_data_is_not_given_up_on_an_old_answer() {
+fn damaged_data_is_not_retired_on_a_stale_reply() {
     let mut world = answered();
     world.data = Some(DataDir::Unreadable("a torn record".to_owned()));
     let gives_up = |world: &World| matches!(plan::plan(world).node, Some(Action::Remember(state)) if state.phase == Phase::Abandoned);
@@ -357,7 +357,7 @@ fn damaged_data_is_not_given_up_on_an_old_answer() {
 
 /// S11: a member that was just added is missing from an older member list, which does not mean that it was removed.
 #[test]
-fn a_list_from_before_the_question_removes_nobody() {
+fn stale_member_list_does_not_report_a_removal() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     let place = Place { member: MemberId(0x1ea2), ..worlds::place(&lineage, 3) };
@@ -379,7 +379,7 @@ fn a_list_from_before_the_question_removes_nobody() {
 /// S13: before it starts, a node queries the voters of the newest member list, whether that is etcd's or the stored
 /// one.
 #[test]
-fn the_interview_asks_the_voters_of_the_newest_list() {
+fn startup_check_queries_the_voters_of_the_newest_list() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
@@ -417,7 +417,7 @@ fn an_adopted_member_without_a_recorded_node_counts_once_it_reports() {
 /// S3, S11: a snapshot holds only committed entries, so a majority of disks behind it was rolled back, whichever node
 /// took it. A lagging disk may start if other members serve, or if one has reached the snapshot's index.
 #[test]
-fn a_majority_that_was_set_back_does_not_start() {
+fn rolled_back_majority_does_not_start() {
     let starts = |witness: u64, serves: bool| {
         let mut world = answered();
         let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);

@@ -45,7 +45,7 @@ fn prepare(world: &mut World) {
 /// S10, S11: a joining member starts once it has queried the remaining voters. It does not wait for the member that it
 /// replaces, and ignores a member list that predates its invitation.
 #[test]
-fn a_newcomer_asks_before_its_first_start() {
+fn joining_member_runs_the_startup_check_before_its_first_start() {
     let (mut world, live) = invited();
     prepare(&mut world);
     assert_eq!(
@@ -78,7 +78,7 @@ fn a_newcomer_asks_before_its_first_start() {
 /// S11: a disk that was rolled back to before its first start does not reuse its member ID, because the peers that it
 /// queried remember that start.
 #[test]
-fn a_newcomer_that_went_back_is_somebody_else() {
+fn rolled_back_joining_member_retires_its_id() {
     let (mut world, live) = invited();
     prepare(&mut world);
     let heard = Some(Heard { start: 1, boot: Some(BootId(77)), term: 0, index: 0 });

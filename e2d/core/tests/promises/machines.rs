@@ -32,7 +32,7 @@ fn beside_a_lone_node(machine: &str, at: &str, recorded: &str) -> World {
 /// S1, S3: every machine has a loopback address, so a new node at one proves the old member gone only on the same
 /// machine.
 #[test]
-fn a_loopback_address_is_every_machines_own() {
+fn loopback_address_proves_replacement_only_on_the_same_machine() {
     for at in ["http://127.0.0.1:2380", "http://[::1]:2380", "http://localhost:2380"] {
         assert!(claims(&beside_a_lone_node("m1", at, "m1")), "{at}");
         assert!(
@@ -47,7 +47,7 @@ fn a_loopback_address_is_every_machines_own() {
 
 /// S13, S17: members that run without e2d cannot answer the startup check, and do not block the others from starting.
 #[test]
-fn a_cluster_that_is_taken_over_node_by_node_restarts() {
+fn partly_adopted_cluster_restarts() {
     let restarts = |size: usize, under_e2d: usize, answers: usize| {
         let mut live = lineage(size, 1, LineageState::Live, ClaimKind::Birth);
         live.members.iter_mut().skip(under_e2d).for_each(|member| member.node = None);
@@ -70,7 +70,7 @@ fn a_cluster_that_is_taken_over_node_by_node_restarts() {
 
 /// S3: proof that a disk is lost must refer to the machine that it was last on, not the one that it started on.
 #[test]
-fn the_record_follows_a_disk_to_another_machine() {
+fn stored_member_follows_its_disk_to_another_machine() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&live);
     let mut told = member_word(&live, 2);
@@ -92,7 +92,7 @@ fn the_record_follows_a_disk_to_another_machine() {
 /// S3, S13: etcd's member list may use a different URL for a machine than its e2d does. A replacement is recognised by
 /// either.
 #[test]
-fn a_member_with_a_name_for_an_address_is_succeeded() {
+fn member_listed_by_hostname_is_replaced() {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&live);
     let by_name = |world: &mut World| {
@@ -126,7 +126,7 @@ fn a_member_with_a_name_for_an_address_is_succeeded() {
 
 /// S10: an invitation lists every peer URL of every member, as etcd requires.
 #[test]
-fn an_offer_names_all_addresses_of_a_member() {
+fn invitation_lists_all_peer_urls_of_a_member() {
     let live: Lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = leader(&live);
     let listed = &mut world.etcd.members.as_mut().unwrap().value;
@@ -143,7 +143,7 @@ fn an_offer_names_all_addresses_of_a_member() {
 /// S6, S12: a terminated instance proves its member gone, unless the node is still reachable. A mounted volume first
 /// gets time to be attached to another instance.
 #[test]
-fn the_cloud_knows_who_is_gone() {
+fn terminated_instance_proves_an_unreachable_member_gone() {
     let mut live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     live.members[2].instance = Some("i-3".to_owned());
     let removes = |live: &Lineage, is_heard: bool, after: Duration| {

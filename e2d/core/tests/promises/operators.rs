@@ -29,7 +29,7 @@ fn silence(world: &mut World, member: MemberId) {
 }
 
 #[test]
-fn a_word_stands_for_the_proof_of_death_and_is_named() {
+fn removal_request_replaces_proof_of_loss_and_names_the_operator() {
     let mut world = cluster(3);
     let dead = ids(&world)[0];
     silence(&mut world, dead);
@@ -43,7 +43,7 @@ fn a_word_stands_for_the_proof_of_death_and_is_named() {
 }
 
 #[test]
-fn who_is_alive_is_not_gone() {
+fn removing_a_live_member_is_refused() {
     let mut world = cluster(3);
     let (one, me) = (ids(&world)[0], world.state.place.unwrap().member);
     for member in [one, me] {
@@ -56,7 +56,7 @@ fn who_is_alive_is_not_gone() {
 }
 
 #[test]
-fn the_rest_must_commit_and_be_recorded() {
+fn removal_needs_quorum_and_a_current_stored_member_list() {
     let mut world = cluster(3);
     let [one, other] = ids(&world)[..] else { panic!() };
     silence(&mut world, one);
@@ -71,7 +71,7 @@ fn the_rest_must_commit_and_be_recorded() {
 }
 
 #[test]
-fn the_leaders_node_acts_and_is_named() {
+fn follower_refuses_requests_and_names_the_leader() {
     let mut world = cluster(3);
     let one = ids(&world)[0];
     world.etcd.status.as_mut().unwrap().value.leader = Some(one);
@@ -86,7 +86,7 @@ fn the_leaders_node_acts_and_is_named() {
 
 /// S16: a snapshot is taken only in the epoch that the store shows as live.
 #[test]
-fn an_archive_is_taken_into_the_current_epoch_alone() {
+fn snapshot_request_requires_the_current_epoch() {
     let now = lineage(3, 2, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&now);
     worlds::see_store(&mut world, Some(&now), vec![]);
@@ -100,7 +100,7 @@ fn an_archive_is_taken_into_the_current_epoch_alone() {
 }
 
 #[test]
-fn the_heir_is_the_voter_that_came_furthest() {
+fn leadership_goes_to_the_voter_with_the_highest_index() {
     let mut world = cluster(3);
     let members: Vec<Member> = world.members().unwrap().to_vec();
     let [one, other] = ids(&world)[..] else { panic!() };
@@ -123,7 +123,7 @@ proptest! {
     /// S4, S5: an operator's removal never breaks quorum, removes two members at once, or removes a different member
     /// than the one named.
     #[test]
-    fn no_word_leaves_too_few(scene in scenes(), nth in 0usize..6) {
+    fn removal_request_never_breaks_quorum(scene in scenes(), nth in 0usize..6) {
         let Scene(world) = &scene;
         let Some(members) = world.members() else { return Ok(()) };
         let Some(member) = members.get(nth % members.len()) else { return Ok(()) };

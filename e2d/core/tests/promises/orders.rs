@@ -43,7 +43,7 @@ fn changes_the_cluster(action: &Action) -> bool {
 
 /// Counters read from disk or from the store may be at their maximum, and planning must still work.
 #[test]
-fn counters_at_their_end_do_not_break_the_plan() {
+fn counters_at_their_maximum_do_not_break_the_plan() {
     let mut lineage = worlds::lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     (lineage.seq, lineage.epoch) = (u64::MAX, Epoch(u64::MAX));
     let mut world = worlds::settled(&lineage, Phase::Member);
@@ -73,7 +73,7 @@ proptest! {
     /// A hold turns an action that changes the cluster into a wait. It affects neither other actions nor a pause,
     /// restore or recovery that an operator requested.
     #[test]
-    fn a_hold_stops_what_changes_the_cluster_and_nothing_else(scene in scenes()) {
+    fn hold_blocks_only_actions_that_change_the_cluster(scene in scenes()) {
         let free = World { hold: None, ..scene.0.clone() };
         let hold = Hold { reason: "the network is being rebuilt".to_owned(), remaining: Duration::from_mins(1) };
         let held = World { hold: Some(hold.clone()), ..scene.0 };
@@ -93,7 +93,7 @@ proptest! {
 
     /// A failed action is retried after a bounded backoff.
     #[test]
-    fn a_failed_act_is_tried_again(count in 0u32..200, scene in scenes()) {
+    fn failed_action_is_retried_with_bounded_backoff(count in 0u32..200, scene in scenes()) {
         let free = World { failures: [].into(), ..scene.0 };
         let Some(action) = plan::plan(&free).node else { return Ok(()) };
         let pause = plan::backoff(action.kind(), count);

@@ -70,7 +70,7 @@ pub(crate) fn waits(world: &World) -> Option<Reason> {
 /// Once a majority is sealed, the node with the newest log entry takes the final snapshot. It is pinned only after
 /// verification.
 #[test]
-fn the_newest_disk_of_a_majority_keeps_the_epoch() {
+fn newest_disk_of_a_sealed_majority_takes_the_final_snapshot() {
     let pausing = ended(LineageState::Pausing, Next::Rest);
     let mut world = sealed(&pausing, 900);
     assert!(matches!(waits(&world), Some(Reason::NotProvedGone(_))), "one of three is no majority");
@@ -133,7 +133,7 @@ fn a_restore_that_needs_missing_credentials_does_not_stop_the_cluster() {
 
 /// A seal that was made under another version of the lineage object may have been lifted since.
 #[test]
-fn a_seal_counts_for_one_order() {
+fn seal_counts_only_for_the_current_request() {
     let pausing = ended(LineageState::Pausing, Next::Rest);
     let mut world = sealed(&pausing, 900);
     meet_sealed(&mut world, &pausing, 2, 899);
@@ -144,7 +144,7 @@ fn a_seal_counts_for_one_order() {
 /// A paused epoch resumes from its disks if a majority of them is present, and is otherwise restored from the store.
 /// One write of the lineage object decides which.
 #[test]
-fn a_paused_epoch_goes_on_where_its_disks_are() {
+fn paused_epoch_resumes_from_a_majority_of_its_disks() {
     let paused = ended(LineageState::Paused, Next::GoOn);
     let mut world = sealed(&paused, 900);
     for n in [2, 3] {
@@ -163,7 +163,7 @@ fn a_paused_epoch_goes_on_where_its_disks_are() {
 
 /// S14: a sealed disk is retired only while the store has the final snapshot.
 #[test]
-fn a_sealed_disk_is_kept_until_its_archive_is_seen() {
+fn sealed_disk_is_kept_until_the_final_snapshot_is_listed() {
     let source = lineage(3, 2, LineageState::Live, ClaimKind::Restore).claim.source.unwrap();
     let mut paused = ended(LineageState::Paused, Next::Rest);
     let kept = archive(&paused, 80, node(2), true);
@@ -178,7 +178,7 @@ fn a_sealed_disk_is_kept_until_its_archive_is_seen() {
 
 /// S17: while the store is unreachable, a node does not stop etcd for a pause that it knows only through gossip.
 #[test]
-fn an_order_that_the_store_does_not_show_stops_nobody() {
+fn pause_known_only_through_gossip_does_not_stop_etcd() {
     let pausing = ended(LineageState::Pausing, Next::Rest);
     let mut world = worlds::settled(&pausing, Phase::Member);
     world.etcd.process = Process::Running { gate: Gate::Open, since: ago(900) };
@@ -190,7 +190,7 @@ fn an_order_that_the_store_does_not_show_stops_nobody() {
 /// Two of three members are replaced. With `--quorum-loss-policy auto`, the third requests a recovery after a delay. It
 /// keeps waiting for a member that is only unreachable.
 #[test]
-fn a_majority_that_is_proved_lost_is_given_up() {
+fn majority_proved_lost_triggers_automatic_recovery() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&live, Phase::Member);
     world.policy.recovers = true;
@@ -210,7 +210,7 @@ fn a_majority_that_is_proved_lost_is_given_up() {
 
 /// An unsafe or inapplicable request is refused with the reason.
 #[test]
-fn an_order_that_would_lose_something_is_refused() {
+fn unsafe_pause_resume_and_recover_requests_are_refused() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&live);
     let order = |world: &World, will, lost: &[MemberId]| operator::end(world, will, lost, "me");
@@ -239,7 +239,7 @@ fn an_order_that_would_lose_something_is_refused() {
 /// S3, S14: the snapshot that the pause pinned is restored even if another has a higher revision, because that one may
 /// hold a sealed disk's uncommitted entries.
 #[test]
-fn a_paused_epoch_is_restored_from_what_was_pinned() {
+fn paused_epoch_is_restored_from_the_pinned_snapshot() {
     let paused = ended(LineageState::Paused, Next::GoOn);
     let pinned = paused.pinned.unwrap();
     let mut world = sealed(&paused, 900);
@@ -260,7 +260,7 @@ fn a_paused_epoch_is_restored_from_what_was_pinned() {
 /// S3, T4: an epoch that resumed from its disks may have dropped one disk's last entries, so that disk's final snapshot
 /// is no longer part of its history.
 #[test]
-fn what_was_made_of_a_sealed_disk_counts_while_it_is_named() {
+fn final_snapshot_counts_only_while_the_lineage_object_names_it() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let taken = archive(&live, 70, node(1), true);
     let outlived = ArchiveSeen { sealed: true, index: 9999, ..archive(&live, 85, node(1), true) };
@@ -275,7 +275,7 @@ fn what_was_made_of_a_sealed_disk_counts_while_it_is_named() {
 /// A pause can be cancelled at any time, even before the final snapshot, which may be impossible for lack of disk space
 /// or store access.
 #[test]
-fn a_pause_is_taken_back_before_anything_came_of_it() {
+fn pause_can_be_cancelled_before_the_final_snapshot() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
     let mut world = sealed(&pausing, 900);
     meet_sealed(&mut world, &pausing, 2, 901);
@@ -286,7 +286,7 @@ fn a_pause_is_taken_back_before_anything_came_of_it() {
 
 /// Members that return at other addresses cannot find each other, so the epoch is restored from its final snapshot.
 #[test]
-fn disks_that_moved_are_restored() {
+fn resume_restores_the_snapshot_if_the_disks_moved() {
     let paused = ended(LineageState::Paused, Next::GoOn);
     let moved = |world: &mut World| {
         for n in [2, 3] {
@@ -304,7 +304,7 @@ fn disks_that_moved_are_restored() {
 
 /// S3, S11: disks that were rolled back or declared lost are not used instead of the final snapshot.
 #[test]
-fn disks_that_went_back_are_restored() {
+fn resume_restores_the_snapshot_if_the_disks_were_rolled_back() {
     let mut paused = ended(LineageState::Paused, Next::GoOn);
     let kept = ArchiveSeen { sealed: true, term: 3, index: 900, ..archive(&paused, 80, node(2), true) };
     for (index, state) in [(900, LineageState::Live), (899, LineageState::Paused)] {
@@ -323,7 +323,7 @@ fn disks_that_went_back_are_restored() {
 /// S3, S11: a sealed majority does not count if all its disks are behind a backup, whether the epoch is pausing or
 /// already paused.
 #[test]
-fn older_copies_of_all_disks_do_not_outvote_the_store() {
+fn backups_win_over_a_rolled_back_majority() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
     let kept = ArchiveSeen { sealed: true, term: 3, index: 900, ..archive(&pausing, 90, node(1), true) };
     let paused = ended(LineageState::Paused, Next::GoOn);
@@ -346,7 +346,7 @@ fn older_copies_of_all_disks_do_not_outvote_the_store() {
 /// A resume cancels a pause that some members missed and are still serving through. The sealed ones would otherwise
 /// wait for them forever.
 #[test]
-fn a_pause_that_did_not_reach_everybody_is_taken_back() {
+fn pause_that_serving_members_missed_is_cancelled() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
     let mut world = sealed(&pausing, 900);
     for n in [2, 3] {
@@ -359,7 +359,7 @@ fn a_pause_that_did_not_reach_everybody_is_taken_back() {
 /// S3, S20: a sealed disk that has not been inspected may have the newest entries, so the final snapshot waits for it.
 /// It does not wait for an unreadable one.
 #[test]
-fn a_sealed_disk_is_read_before_the_epoch_is_kept() {
+fn final_snapshot_waits_until_sealed_disks_are_inspected() {
     let pausing = ended(LineageState::Pausing, Next::GoOn);
     let mut world = sealed(&pausing, 900);
     meet_sealed(&mut world, &pausing, 2, 950);
@@ -374,7 +374,7 @@ fn a_sealed_disk_is_read_before_the_epoch_is_kept() {
 /// S15: a newer unreadable snapshot blocks the automatic choice of a restore source, but not a snapshot that an
 /// operator named.
 #[test]
-fn what_was_named_is_restored_beside_a_closed_archive() {
+fn requested_snapshot_is_restored_despite_a_newer_unreadable_one() {
     let open = archive(&ended(LineageState::Pausing, Next::GoOn), 70, node(2), true);
     let source = Source { archive: open.id, epoch: open.epoch, revision: open.revision, bump: 1 };
     for (next, pinned) in [(Next::GoOn, None), (Next::Restore(source), Some(open.id))] {
@@ -396,7 +396,7 @@ fn what_was_named_is_restored_beside_a_closed_archive() {
 
 /// A hold blocks automatic actions, but lets a restore that an operator requested complete.
 #[test]
-fn a_hold_does_not_stop_an_order_half_way() {
+fn hold_does_not_interrupt_a_requested_restore() {
     let kept = archive(&ended(LineageState::Paused, Next::Rest), 80, node(2), true);
     let source = Source { archive: kept.id, epoch: kept.epoch, revision: kept.revision, bump: 1 };
     let mut paused = ended(LineageState::Paused, Next::Restore(source));
@@ -412,7 +412,7 @@ fn a_hold_does_not_stop_an_order_half_way() {
 
 /// S3: machines that are started together boot at different times, so the first waits for the others' disks.
 #[test]
-fn disks_that_come_late_are_waited_for() {
+fn resume_waits_for_late_disks() {
     let paused = ended(LineageState::Paused, Next::GoOn);
     let mut world = sealed(&paused, 900);
     world.listening_since = ago(60);
@@ -430,7 +430,7 @@ fn disks_that_come_late_are_waited_for() {
 /// Without a majority, it is unknown which entries of a disk were committed. A snapshot from a later term holds
 /// committed data, and shows that the disk's last entries were dropped.
 #[test]
-fn a_later_election_outvotes_a_lone_disk() {
+fn snapshot_from_a_later_term_wins_over_a_sole_survivor() {
     let mut pausing = ended(LineageState::Pausing, Next::GoOn);
     pausing.ending.as_mut().unwrap().lost = members(&pausing)[1..].to_vec();
     let kept = ArchiveSeen { sealed: true, term: 3, index: 900, ..archive(&pausing, 90, node(1), true) };
@@ -447,7 +447,7 @@ fn a_later_election_outvotes_a_lone_disk() {
 /// S13: the sole survivor of a recovery claims again by itself if its first claim stalls, because no other member will
 /// return.
 #[test]
-fn who_recovers_alone_tries_again_alone() {
+fn sole_survivor_retries_a_stalled_recovery_alone() {
     let mut forming = lineage(1, 2, LineageState::Forming, ClaimKind::Restore);
     let lost = vec![MemberId(7), MemberId(8)];
     forming.ending = Some(Ending { next: Next::GoOn, lost, by: "somebody".to_owned(), automatic: false });
@@ -463,7 +463,7 @@ fn who_recovers_alone_tries_again_alone() {
 
 /// S3: an operator who set a hold may be about to reattach the disks, so no recovery or resume starts automatically.
 #[test]
-fn a_hold_keeps_an_epoch_from_ending_by_itself() {
+fn hold_blocks_automatic_recovery_and_resume() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&live, Phase::Member);
     world.policy.recovers = true;
@@ -482,7 +482,7 @@ fn a_hold_keeps_an_epoch_from_ending_by_itself() {
 /// A resume request recreates a lost lineage object. Nothing else would, because no member runs while the epoch is
 /// paused.
 #[test]
-fn an_order_to_go_on_puts_a_lost_object_back() {
+fn resume_recreates_a_lost_lineage_object() {
     let paused = ended(LineageState::Paused, Next::Rest);
     let mut world = sealed(&paused, 900);
     let earlier =
@@ -508,7 +508,7 @@ fn an_order_to_go_on_puts_a_lost_object_back() {
 /// S1, S3: no node writes the lineage object of an epoch that has lost quorum, so a recovery request does. The object
 /// may have been deleted, or the nodes may have had no store before.
 #[test]
-fn an_order_to_recover_puts_a_lost_object_back() {
+fn recover_recreates_a_lost_lineage_object() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&live, Phase::Member);
     see_store(&mut world, None, vec![]);
@@ -535,7 +535,7 @@ fn an_order_to_recover_puts_a_lost_object_back() {
 
 /// S16: a request for one cluster never affects another cluster whose store this node was configured with.
 #[test]
-fn an_order_stays_within_its_cluster() {
+fn request_is_refused_if_the_store_holds_another_lineage() {
     let live = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&live);
     assert!(operator::end(&world, Will::Pause, &[], "me").is_ok());

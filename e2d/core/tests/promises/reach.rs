@@ -26,7 +26,7 @@ fn name(action: &Action) -> String {
 
 /// Every kind of action and every decision must occur often enough for the properties to test it.
 #[test]
-fn every_act_and_every_decision_is_reached() {
+fn every_action_and_decision_is_reached() {
     let mut runner = TestRunner::deterministic();
     let (mut acts, mut decisions) = (BTreeMap::<String, usize>::new(), BTreeMap::<&str, usize>::new());
     for _ in 0..WORLDS {

@@ -156,7 +156,7 @@ fn unfinished_resize_can_only_be_repeated_or_reverted() {
 }
 
 #[test]
-fn drain_waits_for_the_replacement_that_it_promised() {
+fn drain_waits_for_the_planned_replacement() {
     let mut world = cluster(3, 1);
     assert_eq!(submit(&mut world, &drain(2)).voters, 3);
     assert!(matches!(plan::learner::consider(&world), Verdict::Act(Action::AddLearner { .. })));

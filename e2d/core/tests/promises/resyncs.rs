@@ -28,7 +28,7 @@ fn restarts(world: &World) -> bool {
 }
 
 #[test]
-fn the_resync_is_recorded_before_the_data_is_given_up() {
+fn resync_is_recorded_before_the_data_is_retired() {
     let mut world = after_exits(3, ExitCause::Crashed);
     let Some(Action::Recall(recall)) = plan(&world).node else { panic!("{}", plan(&world).report) };
     assert_eq!(recall.resync, Some(node(1)));

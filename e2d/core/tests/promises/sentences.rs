@@ -44,7 +44,7 @@ proptest! {
     #![proptest_config(cases(800))]
 
     #[test]
-    fn every_line_of_every_report_is_a_sentence(scene in scenes()) {
+    fn every_report_line_is_readable(scene in scenes()) {
         let Scene(world) = &scene;
         for line in plan::plan(world).report.lines {
             let text = match &line.verdict {
@@ -297,7 +297,7 @@ fn reasons() -> Vec<(Reason, Vec<String>)> {
 }
 
 #[test]
-fn every_reason_is_a_sentence_with_its_values() {
+fn every_reason_message_is_readable_and_has_its_values() {
     let mut seen = [false; REASONS];
     for (reason, values) in reasons() {
         let text = reason.to_string();
@@ -400,7 +400,7 @@ fn acts() -> Vec<(Action, Vec<String>)> {
 }
 
 #[test]
-fn every_act_is_a_sentence_with_its_values() {
+fn every_action_message_is_readable_and_has_its_values() {
     for (action, values) in acts() {
         let text = action.to_string();
         is_a_sentence(&text).unwrap();

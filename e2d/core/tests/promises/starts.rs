@@ -52,7 +52,7 @@ proptest! {
     /// S11: etcd starts only after a startup check without objection. The exception is an initial member's first start,
     /// before which no member has run.
     #[test]
-    fn a_disk_starts_after_a_clear_interview_alone(scene in scenes_of(STARTS)) {
+    fn etcd_starts_only_after_a_clear_startup_check(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
         let Some(launch) = launch(world) else { return Ok(()) };
         let (term, index) = match &world.data {
@@ -76,7 +76,7 @@ proptest! {
 
     /// A start is persisted before it happens, and matches what was persisted.
     #[test]
-    fn a_start_is_noted_before_it_happens(scene in scenes_of(STARTS)) {
+    fn start_is_persisted_before_it_happens(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
         let Some(launch) = launch(world) else { return Ok(()) };
         let first = world.data == Some(DataDir::Empty);
@@ -90,7 +90,7 @@ proptest! {
     /// S7, S8: an initial member of a restore starts only on restored data, and stays closed to clients until the epoch
     /// is live.
     #[test]
-    fn a_founder_of_a_restore_never_starts_empty(scene in scenes_of(STARTS)) {
+    fn initial_member_of_a_restore_never_starts_empty(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
         let (Some(launch), Some(lineage)) = (launch(world), world.lineage()) else { return Ok(()) };
         let founds = lineage.claim.nonce == launch.place.claim && world.state.phase == Phase::Founding;
@@ -107,7 +107,7 @@ proptest! {
 
     /// S1, S8: a disk is marked as open to clients only in a live epoch.
     #[test]
-    fn a_forming_epoch_opens_to_nobody(scene in scenes_of(STARTS)) {
+    fn forming_epoch_stays_closed_to_clients(scene in scenes_of(STARTS)) {
         let Scene(world) = &scene;
         let Some(Action::Remember(state)) = plan::plan(world).node else { return Ok(()) };
         if state.phase == Phase::Founding && state.opened && !world.state.opened {
@@ -130,7 +130,7 @@ proptest! {
 /// S7, S13: an initial member that arrives after all other members of its restore are gone retires its ID and its
 /// restored data. It never ran, and must not block the next restore.
 #[test]
-fn a_late_founder_whose_fellows_are_gone_is_free_again() {
+fn late_initial_member_retires_once_the_others_are_gone() {
     let mut lineage = lineage(3, 2, LineageState::Live, ClaimKind::Restore);
     lineage.members[0].started = false;
     let gives_up = |gone: &[usize], ran: bool, data: DataDir| {
@@ -152,7 +152,7 @@ fn a_late_founder_whose_fellows_are_gone_is_free_again() {
 
 /// S11: an initial member whose data is lost retires its node ID, unless its etcd never wrote anything.
 #[test]
-fn a_founder_whose_data_is_missing_gives_its_identity_up() {
+fn initial_member_with_missing_data_retires_its_id() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&lineage, Phase::Founding);
     world.data = Some(DataDir::Empty);
@@ -182,7 +182,7 @@ fn data_of_another_cluster_is_refused() {
 
 /// S6, S22: an etcd that exited because its data is from a newer version is not restarted, in any phase.
 #[test]
-fn an_etcd_that_refused_its_data_is_not_tried_again() {
+fn etcd_is_not_restarted_after_rejecting_newer_data() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     for phase in [Phase::Founding, Phase::Joining, Phase::Member] {
         let mut world = worlds::settled(&lineage, phase);
@@ -199,7 +199,7 @@ fn an_etcd_that_refused_its_data_is_not_tried_again() {
 /// S3, S17: an adopted cluster may list its members by hostname, which does not show whether this disk has moved. A
 /// move is detected from the peer URL that the disk has saved.
 #[test]
-fn a_name_in_the_list_is_no_other_machine() {
+fn hostname_in_the_member_list_is_not_a_moved_disk() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&lineage, Phase::Member);
     world.recall.members.clone_from(&lineage.members);
@@ -223,7 +223,7 @@ fn a_name_in_the_list_is_no_other_machine() {
 /// S13: without a store, a spare that remembers a cluster whose members are all gone switches to the cluster
 /// bootstrapped after it, and to no other.
 #[test]
-fn a_lineage_that_ended_without_a_store_makes_room() {
+fn spare_without_a_store_switches_to_the_succeeding_lineage() {
     let dead = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let born = Lineage { lineage: LineageId(0xb0b), ..lineage(3, 1, LineageState::Live, ClaimKind::Birth) };
     let mut world = worlds::quiet(3, false);
@@ -253,7 +253,7 @@ fn a_lineage_that_ended_without_a_store_makes_room() {
 
 /// S20: a node that is unsure of its own state makes no membership change.
 #[test]
-fn a_leader_that_cannot_see_its_own_disk_changes_no_member() {
+fn leader_that_cannot_read_its_disk_changes_no_member() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::leader(&lineage);
     let dead = lineage.founder_member(&worlds::founder(3));
@@ -297,7 +297,7 @@ fn a_newer_epoch_fences_an_older_disk() {
 /// S22: etcd is not started on data from a newer etcd version, and the data is not touched. An etcd that already runs
 /// on it keeps running.
 #[test]
-fn data_of_a_newer_etcd_starts_nothing() {
+fn data_of_a_newer_etcd_blocks_the_start() {
     let lineage = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&lineage, Phase::Member);
     world.data = Some(DataDir::NewerData("its cluster ran etcd 3.6, and the etcd here is 3.4".to_owned()));
@@ -313,7 +313,7 @@ fn data_of_a_newer_etcd_starts_nothing() {
 /// S4, S11: a machine image was cloned while its disk was still empty. The copy takes a new node ID, but does not
 /// report the old one as retired: the original may by now be a member of a lineage that the copy does not know.
 #[test]
-fn a_copy_of_an_empty_disk_does_not_speak_for_its_original() {
+fn clone_of_an_empty_disk_does_not_retire_the_original_id() {
     let mut copy = worlds::quiet(3, true);
     copy.clone_at = Some(worlds::addr(77));
     let Some(Action::Remember(state)) = plan::plan(&copy).node else { panic!("{}", plan::plan(&copy).report) };
@@ -327,7 +327,7 @@ fn a_copy_of_an_empty_disk_does_not_speak_for_its_original() {
 /// S11: a disk that was copied before e2d ran on it is one member under two node IDs. Neither starts etcd while it sees
 /// the other. If both already run, the one that is not at the member's listed address stops.
 #[test]
-fn one_member_on_two_machines_does_not_speak_twice() {
+fn same_member_never_runs_on_two_machines() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let twin = |etcd: EtcdWord| Word { etcd, place: Some(worlds::place(&members, 1)), ..member_word(&members, 9) };
     let stops = |world: &World| matches!(plan::plan(world).node, Some(Action::Stop { .. }));
@@ -354,7 +354,7 @@ fn one_member_on_two_machines_does_not_speak_twice() {
 /// S13: a member that has seen its clone was frozen, and removed meanwhile. Neither is a member any more, so it retires
 /// its node ID as soon as a serving peer answers, instead of waiting forever.
 #[test]
-fn a_removed_member_that_once_met_its_clone_gives_its_identity_up() {
+fn removed_member_that_saw_its_clone_retires_its_id() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Birth);
     let mut world = worlds::settled(&members, Phase::Member);
     world.clone_at = Some(worlds::addr(77));
@@ -422,7 +422,7 @@ fn members_that_start_together_do_not_wait_for_each_other() {
 /// transferred to one that is about to stop. Once a member serves clients, the leader waits for any other that is
 /// opening.
 #[test]
-fn founders_open_together_until_somebody_is_served() {
+fn initial_members_open_together_until_clients_are_served() {
     let members = lineage(3, 1, LineageState::Live, ClaimKind::Restore);
     let decide_after = |seconds, others: [EtcdWord; 2], is_loaded: bool| {
         let mut world = worlds::leader(&members);
@@ -446,7 +446,7 @@ fn founders_open_together_until_somebody_is_served() {
 
 /// S4, S20: an unreachable initial member may already be serving clients, so the others restart one at a time.
 #[test]
-fn who_is_not_heard_lets_no_majority_stop() {
+fn unreachable_initial_member_prevents_a_joint_restart() {
     let mut five = lineage(5, 1, LineageState::Live, ClaimKind::Restore);
     let stops = |lineage: &Lineage, is_heard: bool| {
         let mut world = worlds::leader(lineage);

@@ -117,7 +117,7 @@ fn defragments(verdict: &Verdict) -> Option<(MemberId, Option<MemberId>)> {
 
 /// S4: each member is defragmented once: the followers first, then the leader after it has transferred leadership.
 #[test]
-fn one_member_after_the_other_and_the_leader_last() {
+fn members_are_defragmented_one_at_a_time_with_the_leader_last() {
     let mut world = cluster(3);
     all(&mut world, HOLES);
     let mut done = Vec::new();
@@ -132,7 +132,7 @@ fn one_member_after_the_other_and_the_leader_last() {
 }
 
 #[test]
-fn what_gains_little_is_left() {
+fn defrag_is_skipped_if_it_would_free_little() {
     let mut world = cluster(3);
     for (space, is_due) in [
         (SMALL, false),
@@ -159,7 +159,7 @@ fn what_gains_little_is_left() {
 /// S21: a slow defragmentation postpones the remaining ones, and this is reported. They continue after a minute without
 /// writes, or on an operator's request.
 #[test]
-fn after_a_slow_one_the_others_are_left() {
+fn slow_defrag_postpones_the_other_members() {
     let mut world = cluster(3);
     all(&mut world, HOLES);
     let (slow, next) = (member(&world, 2), member(&world, 3));
@@ -175,7 +175,7 @@ fn after_a_slow_one_the_others_are_left() {
 /// S4, S5, S21: whatever blocks a defragmentation is reported, and an operator's request is refused for the same
 /// reason.
 #[test]
-fn what_is_in_the_way_is_named() {
+fn blocked_defrag_reports_the_reason() {
     type Trouble = fn(&mut World, MemberId);
     fn word(world: &mut World) -> &mut e2d_core::word::Word {
         world.peers.get_mut(&node(3)).unwrap().word.as_mut().unwrap()
@@ -219,7 +219,7 @@ fn what_is_in_the_way_is_named() {
 
 /// NOSPACE recovery compacts, defragments, and then disarms the alarm only for members that are well below their quota.
 #[test]
-fn an_etcd_out_of_space_takes_writes_again() {
+fn nospace_recovery_compacts_defragments_and_disarms() {
     let mut world = cluster(3);
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_000);
     all(&mut world, OVER);
@@ -239,7 +239,7 @@ fn an_etcd_out_of_space_takes_writes_again() {
 
 /// History that is not yet in the deltas is kept at first, and compacted only if the quota is still exceeded.
 #[test]
-fn history_is_kept_for_the_record_at_first() {
+fn nospace_recovery_first_keeps_history_that_deltas_need() {
     let mut world = cluster(3);
     world.etcd.status.as_mut().unwrap().value.revision = Revision(50_000);
     world.upkeep.recorded = Some(Revision(7_000));
@@ -259,7 +259,7 @@ fn history_is_kept_for_the_record_at_first() {
 
 /// After an operator raises the quota, only the alarm still blocks writes.
 #[test]
-fn an_alarm_without_a_cause_is_taken_back() {
+fn nospace_alarm_is_disarmed_if_the_database_is_below_quota() {
     let mut world = cluster(3);
     world.etcd.full = [member(&world, 3)].into();
     assert_eq!(space::consider(&world), Verdict::Act(Action::LiftAlarm { members: vec![member(&world, 3)] }));
@@ -275,7 +275,7 @@ proptest! {
     /// S4, S5: no member is defragmented, automatically or on request, while another is down, catching up or just
     /// started, or if the others lack quorum. No alarm is disarmed for a member near its quota.
     #[test]
-    fn a_member_stalls_only_where_all_others_serve(scene in scenes_of(CROWDED), nth in 0usize..5) {
+    fn defrag_runs_only_while_all_other_members_serve(scene in scenes_of(CROWDED), nth in 0usize..5) {
         let Scene(world) = &scene;
         let Some(members) = world.members() else { return Ok(()) };
         let ordered = members.get(nth).and_then(|member| operator::defragment(world, member.id).ok());

@@ -57,7 +57,7 @@ fn noted(world: &World) -> Option<State> {
 /// S1: a node that has voted for proposal B never bootstraps an earlier proposal A, even if it voted for A and is told
 /// that A is live. It could otherwise complete a majority of both.
 #[test]
-fn who_vowed_to_others_since_founds_nothing_earlier() {
+fn later_vote_rules_out_an_earlier_proposal() {
     let (first, second) = (vow(1, &[1, 2, 3]), vow(2, &[2, 3, 4]));
     let told = |last: &[Vow]| {
         let mut world = disk(2, last, &[(1, Some(first.clone()))]);
@@ -74,7 +74,7 @@ fn who_vowed_to_others_since_founds_nothing_earlier() {
 
 /// S1: a node that hears of two bootstraps adopts the one that matches its last vote.
 #[test]
-fn a_disk_belongs_to_its_last_vow() {
+fn node_adopts_the_lineage_of_its_last_vote() {
     let (first, second) = (vow(1, &[1, 2, 3]), vow(2, &[2, 3, 4]));
     let learns = |known: Option<&Vow>| {
         let mut world = disk(2, &[first.clone(), second.clone()], &[(1, None), (4, None)]);
@@ -93,7 +93,7 @@ fn a_disk_belongs_to_its_last_vow() {
 /// S13: nodes support an existing vote whose nodes are all reachable, instead of proposing a lower set that its voter
 /// may not switch to.
 #[test]
-fn a_vow_whose_disks_are_all_here_is_followed() {
+fn existing_vote_is_supported_if_all_its_nodes_are_reachable() {
     let early = vow(1, &[3, 4, 5]);
     let rest = [(1, None), (2, None), (4, None), (3, Some(early.clone()))];
     let fifth = disk(5, &[], &rest);
@@ -106,7 +106,7 @@ fn a_vow_whose_disks_are_all_here_is_followed() {
 /// S13: two votes that share only one node of three exclude each other. One of them is completed if possible; otherwise
 /// a set that shares two nodes with each is proposed.
 #[test]
-fn vows_that_rule_each_other_out_are_bridged() {
+fn conflicting_votes_are_resolved_by_an_overlapping_set() {
     let (low, high) = (vow(1, &[1, 2, 3]), vow(1, &[3, 4, 5]));
     let own = std::slice::from_ref(&low);
     let report = |world: &World| plan::plan(world).report.to_string();
@@ -124,7 +124,7 @@ fn vows_that_rule_each_other_out_are_bridged() {
 /// S13: an initial member that never ran retires its ID once none of the others can bootstrap with it. It has no data,
 /// and its proposal can no longer succeed.
 #[test]
-fn the_last_founder_that_never_ran_is_free_again() {
+fn last_initial_member_retires_if_it_never_ran() {
     let vowed = vow(1, &[1, 2, 3]);
     let mut world = disk(1, std::slice::from_ref(&vowed), &[]);
     world.recall.lineage = Some(born(&vowed));
@@ -150,7 +150,7 @@ fn the_last_founder_that_never_ran_is_free_again() {
 
 /// S22: a node's list of votes stays bounded, because a vote for the same set replaces the earlier one.
 #[test]
-fn a_vow_to_the_same_disks_replaces_the_earlier() {
+fn vote_for_the_same_nodes_replaces_the_earlier_one() {
     let (old, other) = (vow(4, &[1, 2, 3]), vow(5, &[1, 2, 4]));
     let overtaken = disk(1, &[other, old], &[(2, Some(vow(9, &[1, 2, 3]))), (3, None)]);
     let vows = noted(&overtaken).unwrap().vows;

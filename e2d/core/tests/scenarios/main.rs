@@ -49,7 +49,7 @@ mod tests {
             )*
 
             #[test]
-            fn every_script_is_told() {
+            fn every_script_has_a_test() {
                 let listed: BTreeSet<String> = [$($name.to_owned()),*].into();
                 let names = std::fs::read_dir(folder()).unwrap().map(|entry| entry.unwrap().path());
                 let scripts = names.filter(|path| path.extension().is_some_and(|extension| extension == "txt"));

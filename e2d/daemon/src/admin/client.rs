@@ -15,16 +15,10 @@ const WITHIN: Duration = Duration::from_secs(10);
 pub enum AskError {
     /// Nothing is listening on the socket.
     #[error("cannot connect to the daemon at {socket}")]
-    Down {
-        socket: Utf8PathBuf,
-        source: io::Error,
-    },
+    Down { socket: Utf8PathBuf, source: io::Error },
     /// The socket is open, but the gRPC connection failed.
     #[error("the gRPC connection to the daemon at {socket} failed")]
-    Broken {
-        socket: Utf8PathBuf,
-        source: tonic::transport::Error,
-    },
+    Broken { socket: Utf8PathBuf, source: tonic::transport::Error },
     /// The daemon returned an error.
     #[error("the daemon rejected the request")]
     Refused(#[from] tonic::Status),

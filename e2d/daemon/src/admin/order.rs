@@ -146,10 +146,7 @@ pub enum Denial {
     /// The action failed, and may have taken effect.
     Failed(String),
     /// Wraps another error to attach a reason code.
-    Coded {
-        reason: String,
-        denial: Box<Self>,
-    },
+    Coded { reason: String, denial: Box<Self> },
 }
 
 impl Denial {

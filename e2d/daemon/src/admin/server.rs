@@ -17,10 +17,7 @@ pub enum ServeError {
     Taken(Utf8PathBuf),
     /// Binding failed.
     #[error("failed to create the socket {path}")]
-    Bind {
-        path: Utf8PathBuf,
-        source: io::Error,
-    },
+    Bind { path: Utf8PathBuf, source: io::Error },
 }
 
 /// Binds the socket with mode 0600, and returns a server that runs until it is dropped.

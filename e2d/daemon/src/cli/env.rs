@@ -162,14 +162,14 @@ mod tests {
     }
 
     #[test]
-    fn with_nothing_known_this_node_is_named() {
+    fn local_endpoint_follows_host_port_and_tls() {
         assert_eq!(own(&reach()), "http://127.0.0.1:2379");
         let reach = Reach { host: Some("::1".parse().unwrap()), client_port: 9, ..keyed() };
         assert_eq!(own(&reach), "https://[::1]:9");
     }
 
     #[test]
-    fn the_daemon_names_voters_by_their_own_word() {
+    fn endpoints_are_the_client_urls_of_started_voters() {
         let member = |peer: &str, client: &str, learner, started| Member {
             peer_url: peer.into(),
             client_url: client.into(),
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn the_disk_remembers_where_members_are() {
+    fn endpoints_fall_back_to_the_member_list_on_disk() {
         let recorded = Recorded {
             node: None,
             member: MemberId(1),
@@ -207,7 +207,7 @@ mod tests {
 
     /// Shell metacharacters in a path are quoted, never executed.
     #[test]
-    fn a_shell_reads_back_what_was_meant() {
+    fn shell_output_quotes_metacharacters() {
         let variables = variables(&["https://10.0.0.1:2379".into()], &keyed()).unwrap();
         let script = for_shell(&variables).unwrap() + "env";
         let output = std::process::Command::new("sh").args(["-c", &script]).output().unwrap();
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn members_that_take_certificates_are_not_named_without() {
+    fn https_endpoints_require_a_client_certificate() {
         assert!(matches!(variables(&["https://a:1".into()], &reach()), Err(EnvError::NoCertificates)));
     }
 }

@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn json_is_flat_and_has_one_object_a_line() {
+    fn json_logs_have_one_flat_object_per_line() {
         let text = logged(None, LogLevel::Info, false, false);
         let lines: Vec<serde_json::Value> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         assert_eq!(lines.len(), 2, "{text}");
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn a_terminal_gets_text_and_no_color_takes_colour_away() {
+    fn terminal_gets_coloured_text_unless_no_color_is_set() {
         let coloured = logged(None, LogLevel::Info, true, false);
         assert!(coloured.contains('\u{1b}') && coloured.contains("peer suspected"), "{coloured}");
         let plain = logged(None, LogLevel::Info, true, true);
@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn levels_hold_libraries_back() {
+    fn libraries_log_only_warnings_below_trace_level() {
         let count = |level| logged(None, level, false, false).lines().count();
         assert_eq!(
             [LogLevel::Error, LogLevel::Warn, LogLevel::Info, LogLevel::Debug, LogLevel::Trace].map(count),

@@ -10,12 +10,12 @@ fn parse(arguments: &[&str]) -> Result<Cli, Failure> {
 }
 
 #[test]
-fn clap_finds_nothing_wrong() {
+fn clap_definition_is_valid() {
     Cli::command().debug_assert();
 }
 
 #[test]
-fn every_verb_has_an_example() {
+fn every_command_has_help_with_an_example() {
     fn check(command: &clap::Command, path: &str) {
         let path = format!("{path} {}", command.get_name());
         let example = command.get_after_help().map(ToString::to_string).unwrap_or_default();
@@ -29,7 +29,7 @@ fn every_verb_has_an_example() {
 }
 
 #[test]
-fn a_node_is_named_before_or_after_the_inner_verb() {
+fn node_is_selected_by_data_dir_or_socket() {
     for arguments in [["members", "--data-dir", "/d", "list"], ["members", "list", "--data-dir", "/d"]] {
         let Command::Members(args) = parse(&arguments).unwrap().command else { panic!("{arguments:?}") };
         let site = args.site.site([]).unwrap();
@@ -43,7 +43,7 @@ fn a_node_is_named_before_or_after_the_inner_verb() {
 }
 
 #[test]
-fn a_restore_has_one_source_and_one_target() {
+fn restore_takes_one_source_and_one_target() {
     let restore = |arguments: &[&str]| parse(&[&["restore"], arguments].concat());
     assert!(restore(&[]).is_err());
     assert!(restore(&["--into", "d"]).is_ok());
@@ -58,7 +58,7 @@ fn a_restore_has_one_source_and_one_target() {
 }
 
 #[test]
-fn verbose_stands_before_or_after_the_verb() {
+fn verbose_is_accepted_before_or_after_the_command() {
     for (arguments, on) in [
         (&["-v", "run"][..], true),
         (&["run", "-v"], true),
@@ -71,7 +71,7 @@ fn verbose_stands_before_or_after_the_verb() {
 }
 
 #[test]
-fn an_archive_is_named_by_its_first_digits() {
+fn snapshot_ref_is_newest_or_a_hex_prefix() {
     assert_eq!("newest".parse(), Ok(ArchiveRef::Newest));
     assert_eq!("4F2A91".parse(), Ok(ArchiveRef::Prefix("4f2a91".into())));
     for text in ["", "4f2a9", "4f2a9g", &"a".repeat(65)] {
@@ -80,7 +80,7 @@ fn an_archive_is_named_by_its_first_digits() {
 }
 
 #[test]
-fn a_hold_has_a_reason_and_an_end() {
+fn hold_requires_a_reason_and_a_duration() {
     let hold = |arguments: &[&str]| parse(&[&["hold"], arguments].concat()).is_ok();
     assert!(hold(&["--reason", "maintenance", "--for", "2h"]));
     assert!(!hold(&["--reason", "maintenance"]) && !hold(&["--for", "2h"]));
@@ -95,7 +95,7 @@ fn secrets_are_not_in_debug_output() {
 }
 
 #[test]
-fn a_missing_route_may_pass_and_a_bad_value_does_not() {
+fn missing_route_is_retryable_but_a_bad_value_is_not() {
     let no_route = || Problem::NoHost(RouteError::NoRoute(io::Error::other("network is unreachable")));
     assert_eq!(Failure::from(Refused::from(no_route())).exit(), Exit::TryAgain);
     let both = Refused { problems: vec![no_route(), Problem::ElectionTooShort { election_ms: 1, heartbeat_ms: 1 }] };

@@ -138,7 +138,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn every_form_of_a_listening_address() {
+    fn listen_address_accepts_every_form() {
         let host: IpAddr = "10.9.9.9".parse().unwrap();
         for (text, address) in [
             ("10.0.0.5:2379", "10.0.0.5:2379"),
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_with_a_listening_address_is_said() {
+    fn invalid_listen_address_reports_the_reason() {
         for (text, reason) in [
             ("", "missing address or port"),
             ("node1:2379", "\"node1\" is not an IP address"),
@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn a_host_is_one_address() {
+    fn host_must_be_a_single_unicast_ip() {
         assert!(host("10.0.0.5").is_ok() && host("::1").is_ok() && host("[::1]").is_ok());
         assert_eq!(host("0.0.0.0").unwrap_err().reason, "a wildcard address cannot be advertised");
         assert!(host("localhost").is_err() && host("10.0.0.5:1").is_err() && host("").is_err());
@@ -203,12 +203,12 @@ mod tests {
     proptest! {
         /// S22: no input makes the parsers panic.
         #[test]
-        fn any_text_is_read_or_refused(text in "\\PC{0,40}|[0-9a-f:.\\[\\]]{0,40}") {
+        fn arbitrary_input_does_not_panic(text in "\\PC{0,40}|[0-9a-f:.\\[\\]]{0,40}") {
             let _ = (listen(&text, 1), host(&text), seed(&text, 1));
         }
 
         #[test]
-        fn a_shown_seed_comes_back(text in "[a-z0-9-]{1,10}(\\.[a-z0-9-]{1,10}){0,3}(:[1-9][0-9]{0,3})?|[0-9a-f:]{2,20}") {
+        fn seed_round_trips_through_display(text in "[a-z0-9-]{1,10}(\\.[a-z0-9-]{1,10}){0,3}(:[1-9][0-9]{0,3})?|[0-9a-f:]{2,20}") {
             if let Ok(seed) = seed(&text, 7980) {
                 prop_assert_eq!(super::seed(&seed.to_string(), 1), Ok(seed));
             }

@@ -52,7 +52,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn powers_of_1024_and_of_1000() {
+    fn binary_and_decimal_units_are_parsed() {
         for (text, bytes) in [
             ("0", 0),
             ("17", 17),
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said() {
+    fn invalid_size_reports_the_reason() {
         let reason = |text| parse(text).unwrap_err().reason;
         assert_eq!(reason("8G"), "unknown unit \"G\"");
         assert_eq!(reason("1.5GiB"), "unknown unit \".5GiB\"");
@@ -84,12 +84,12 @@ mod tests {
     proptest! {
         /// S22: no input makes the parser panic.
         #[test]
-        fn any_text_is_read_or_refused(text in "\\PC{0,30}|[0-9kKMGTiB ]{0,30}") {
+        fn arbitrary_input_does_not_panic(text in "\\PC{0,30}|[0-9kKMGTiB ]{0,30}") {
             let _ = parse(&text);
         }
 
         #[test]
-        fn a_number_with_a_unit_is_their_product(number in 0u64..1_000_000, unit in 0usize..10) {
+        fn size_is_the_number_times_the_unit(number in 0u64..1_000_000, unit in 0usize..10) {
             let (name, scale) = UNITS[unit];
             prop_assert_eq!(parse(&format!("{number}{name}")), Ok(number * scale));
         }

@@ -49,7 +49,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn what_e2d_does_not_own_passes() {
+    fn unmanaged_flags_are_accepted() {
         for text in ["max-request-bytes=2097152", "cipher-suites=A,B=C", "host-whitelist=", "--cors=*"] {
             assert_eq!(parse(text), Ok(text.to_owned()));
         }
@@ -57,7 +57,7 @@ mod tests {
 
     /// Every flag in the hint table must be rejected; otherwise its hint would be wrong.
     #[test]
-    fn what_has_a_key_of_its_own_is_refused_with_its_name() {
+    fn managed_flags_are_rejected_with_the_key_to_use() {
         for (flag, instead) in INSTEAD {
             assert_eq!(parse(&format!("{flag}=x")).unwrap_err().hint.as_deref(), Some(instead), "{flag}");
         }
@@ -65,7 +65,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said() {
+    fn malformed_flag_reports_the_reason() {
         for text in ["max-txn-ops", "=5", "Max=5", ""] {
             assert_eq!(parse(text).unwrap_err().reason, "not of the form FLAG=VALUE", "{text}");
         }
@@ -74,7 +74,7 @@ mod tests {
     proptest! {
         /// S22: no input makes the parser panic.
         #[test]
-        fn any_text_is_read_or_refused(text in "\\PC{0,40}|(experimental-){0,2}[a-z-]{0,20}=.{0,5}") {
+        fn arbitrary_input_does_not_panic(text in "\\PC{0,40}|(experimental-){0,2}[a-z-]{0,20}=.{0,5}") {
             let _ = parse(&text);
         }
     }

@@ -160,7 +160,7 @@ mod tests {
     }
 
     #[test]
-    fn values_keep_their_line() {
+    fn entries_keep_their_line_number() {
         let (found, problems) = entries("# comment\nhost = \"10.0.0.1\"\n\ninsecure = true\netcd-election-ms = 5\n");
         assert!(problems.is_empty());
         let said: Vec<_> =
@@ -176,7 +176,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_only_where_one_is_taken() {
+    fn arrays_are_accepted_only_for_list_keys() {
         let (found, _) = entries("bootstrap-addrs = [\"a\", \"b\"]\nhost = [\"a\"]\n[name]\nx = 1\n");
         assert_eq!(found[0].values.clone().unwrap(), ["a", "b"]);
         assert!(found[1].values.is_err() && found[2].values.is_err());
@@ -198,13 +198,13 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_another_program_is_not_told_line_by_line() {
+    fn unknown_key_errors_are_capped() {
         let lines: Vec<_> = (0..20_000).map(|number| format!("k{number} = 1\n")).collect();
         assert_eq!(entries(&lines.concat()).1.len(), MOST_UNKNOWN);
     }
 
     #[test]
-    fn broken_toml_is_named_by_its_line_and_not_repeated() {
+    fn syntax_error_gives_the_line_number_but_not_its_content() {
         let problem =
             ConfigFile::new("e2d.toml", "host = \"::1\"\naws-secret-key = hunter2\n").entries().err().unwrap();
         let text = format!("{problem} {problem:?}");
@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_on_disk_is_read_within_bounds() {
+    fn read_rejects_missing_non_utf8_and_oversized_files() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("e2d.toml");
         assert!(matches!(ConfigFile::read(&path), Err(Problem::FileUnreadable { .. })));

@@ -93,11 +93,7 @@ pub enum Problem {
     },
     /// A key is set twice in the same source with different values, for example through an alias.
     #[error("{key} has conflicting values from {first} and {second}", key = key.name)]
-    Conflict {
-        key: &'static Decl,
-        first: Origin,
-        second: Origin,
-    },
+    Conflict { key: &'static Decl, first: Origin, second: Origin },
     /// The configuration file has an unknown key.
     #[error("unknown key {name} ({origin})")]
     UnknownKey {
@@ -108,29 +104,16 @@ pub enum Problem {
     },
     /// The configuration file could not be read.
     #[error("cannot read configuration file {}", path.display())]
-    FileUnreadable {
-        path: PathBuf,
-        source: std::io::Error,
-    },
+    FileUnreadable { path: PathBuf, source: std::io::Error },
     /// The configuration file exceeds the size limit.
     #[error("configuration file {} is larger than {limit_bytes} bytes", path.display())]
-    FileTooLarge {
-        path: PathBuf,
-        limit_bytes: u64,
-    },
+    FileTooLarge { path: PathBuf, limit_bytes: u64 },
     /// The configuration file is not valid TOML.
     #[error("{origin} is not valid TOML: {reason}")]
-    FileMalformed {
-        origin: Origin,
-        reason: String,
-    },
+    FileMalformed { origin: Origin, reason: String },
     /// A listen address is not loopback, and TLS is not configured (S18).
     #[error("{key} = {address} ({origin}) is not a loopback address, and TLS is not configured", key = key.name)]
-    BeyondLoopback {
-        key: &'static Decl,
-        origin: Origin,
-        address: String,
-    },
+    BeyondLoopback { key: &'static Decl, origin: Origin, address: String },
     /// Only some of the files that mutual TLS needs are set.
     #[error("incomplete TLS configuration: {given} set without {missing}")]
     IncompleteKeys {
@@ -149,28 +132,16 @@ pub enum Problem {
     },
     /// Backup encryption is enabled without a matching master key.
     #[error("snapshot-encryption ({origin}) is enabled without a matching master key")]
-    NoArchiveKey {
-        origin: Origin,
-    },
+    NoArchiveKey { origin: Origin },
     /// The cluster size is above one, but there are neither seeds nor peer discovery.
     #[error("required-cluster-size = {size} ({origin}) needs the addresses of the other nodes")]
-    NoPeers {
-        size: usize,
-        origin: Origin,
-    },
+    NoPeers { size: usize, origin: Origin },
     /// Two listeners have the same address.
     #[error("{first} and {second} both listen on {address}", first = first.name, second = second.name)]
-    SameAddress {
-        first: &'static Decl,
-        second: &'static Decl,
-        address: String,
-    },
+    SameAddress { first: &'static Decl, second: &'static Decl, address: String },
     /// The election timeout is below five heartbeat intervals, which etcd rejects.
     #[error("etcd-election-ms ({election_ms}) must be at least five times etcd-heartbeat-ms ({heartbeat_ms})")]
-    ElectionTooShort {
-        election_ms: u64,
-        heartbeat_ms: u64,
-    },
+    ElectionTooShort { election_ms: u64, heartbeat_ms: u64 },
     /// The values of `--etcd-arg` conflict.
     #[error("etcd-arg has conflicting values")]
     EtcdArgs(#[source] ExtraError),
@@ -305,7 +276,7 @@ mod tests {
 
     /// S19: errors show neither a secret key's value nor a URL's credentials.
     #[test]
-    fn a_secret_is_never_repeated() {
+    fn secrets_are_hidden_in_errors() {
         let fault = || Fault::new("bad");
         let origin = || Origin::Variable("E2D_AWS_SECRET_KEY".into());
         let problem = Problem::of(&keys::AWS_SECRET_KEY.decl, origin(), "hunter2", fault());
@@ -316,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_value_is_cut_and_a_strange_one_escaped() {
+    fn quoted_values_are_truncated_and_escaped() {
         let origin = || Origin::Flag("name".into());
         let long = Problem::of(&keys::NAME.decl, origin(), &"x".repeat(10_000), Fault::new("bad")).to_string();
         assert!(long.len() < 400, "{long}");

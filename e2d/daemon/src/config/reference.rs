@@ -138,7 +138,7 @@ fn entry(key: &Decl) -> String {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn what_is_committed_is_what_is_written_now() {
+    fn committed_reference_files_are_up_to_date() {
         let page = include_str!("../../../../docs/reference/configuration.md");
         let file = include_str!("../../../../docs/reference/e2d.toml");
         assert_eq!(page, super::page(), "out of date: run `cargo xtask fix`");

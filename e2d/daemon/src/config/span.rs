@@ -93,7 +93,7 @@ mod tests {
 
     /// The expected values are those of Go's `time.ParseDuration`, except for days and weeks, which Go lacks.
     #[test]
-    fn go_syntax_with_days_and_weeks() {
+    fn parses_go_syntax_with_days_and_weeks() {
         for (text, nanos) in [
             ("0", 0),
             ("0s", 0),
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said() {
+    fn invalid_duration_reports_the_reason() {
         assert_eq!(reason("90"), "missing unit");
         assert_eq!(reason("1h30"), "missing unit");
         assert_eq!(reason("5 s"), "unknown unit \" s\"");
@@ -138,12 +138,12 @@ mod tests {
     proptest! {
         /// S22: no input makes the parser panic.
         #[test]
-        fn any_text_is_read_or_refused(text in "\\PC{0,40}|[0-9.smhdwnu+-]{0,40}") {
+        fn arbitrary_input_does_not_panic(text in "\\PC{0,40}|[0-9.smhdwnu+-]{0,40}") {
             let _ = parse(&text);
         }
 
         #[test]
-        fn a_sum_of_units_is_their_sum(w in 0u64..50, d in 0u64..50, h in 0u64..50, m in 0u64..90, ms in 0u64..5000) {
+        fn components_are_summed(w in 0u64..50, d in 0u64..50, h in 0u64..50, m in 0u64..90, ms in 0u64..5000) {
             let expected = Duration::from_millis(ms) + Duration::from_mins(m) + Duration::from_hours(h + 24 * d + 168 * w);
             prop_assert_eq!(parse(&format!("{w}w{d}d{h}h{m}m{ms}ms")), Ok(expected));
         }

@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_folder_with_and_without_its_slash() {
+    fn file_url_is_a_literal_path_with_an_optional_slash() {
         let folder = |path: &str| Ok(StoreUrl::Folder(path.into()));
         assert_eq!(parse("file:///var/backups/"), folder("/var/backups"));
         assert_eq!(parse("file:///var/backups"), folder("/var/backups"));
@@ -59,7 +59,7 @@ mod tests {
 
     /// Go e2d's URL forms: a bucket alone, or with a prefix and a trailing slash.
     #[test]
-    fn a_bucket_with_and_without_a_folder() {
+    fn s3_url_has_an_optional_prefix() {
         for (text, shown) in [("s3://backups", "s3://backups/"), ("s3://backups/prod/", "s3://backups/prod/")] {
             let Ok(StoreUrl::Bucket(bucket)) = parse(text) else { panic!("{text}") };
             assert_eq!(bucket.to_string(), shown);
@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_a_store_is_refused() {
+    fn invalid_store_urls_are_rejected() {
         for text in [
             "",
             "None",

@@ -43,7 +43,7 @@ fn with_keys(more: &[(&str, &str)]) -> Given {
 
 /// By default, a single node serves on loopback and keeps its backups in the data directory.
 #[test]
-fn nothing_said_is_one_node_on_loopback() {
+fn default_is_one_node_on_loopback() {
     let config = resolve(&flags(&[])).unwrap();
     assert_eq!(config.site.data_dir, "data");
     assert_eq!(config.site.store, StoreUrl::Folder("data/e2d/store".into()));
@@ -65,7 +65,7 @@ fn nothing_said_is_one_node_on_loopback() {
 }
 
 #[test]
-fn flag_then_variable_then_file_then_default() {
+fn precedence_is_flag_variable_file_default() {
     let name = |flag: Option<&str>, variable: Option<&str>, file: Option<&str>| {
         let flags: Vec<_> = flag.map(|value| ("name", value)).into_iter().collect();
         let variables: Vec<_> = variable.map(|value| ("E2D_NAME", value)).into_iter().collect();
@@ -80,7 +80,7 @@ fn flag_then_variable_then_file_then_default() {
 
 /// Go e2d stopped at the first empty variable, and ignored all later ones.
 #[test]
-fn an_empty_variable_says_nothing() {
+fn empty_variable_counts_as_unset() {
     let said = given(&[], &[("E2D_SNAPSHOT_INTERVAL", ""), ("E2D_SNAPSHOT_URL", ""), ("E2D_NAME", "b")], "name = 'c'");
     let config = resolve(&said).unwrap();
     assert_eq!(config.snapshots.interval, Duration::from_hours(1));
@@ -89,7 +89,7 @@ fn an_empty_variable_says_nothing() {
 }
 
 #[test]
-fn both_spellings_of_the_snapshot_url() {
+fn snapshot_url_alias_is_accepted_unless_it_conflicts() {
     let store = |given: &Given| resolve(given).map(|config| config.site.store);
     let folder = |path: &str| Ok(StoreUrl::Folder(path.into()));
     for flag in ["snapshot-url", "snapshot-backup-url"] {
@@ -111,7 +111,7 @@ fn both_spellings_of_the_snapshot_url() {
 }
 
 #[test]
-fn several_nodes_need_to_find_each_other() {
+fn multi_node_cluster_requires_seeds() {
     let three = ("required-cluster-size", "3");
     assert_eq!(
         resolve(&flags(&[three])).unwrap_err(),
@@ -127,7 +127,7 @@ fn several_nodes_need_to_find_each_other() {
 
 /// S18: a non-loopback address is rejected without TLS or `--insecure`.
 #[test]
-fn without_keys_nothing_beyond_loopback() {
+fn non_loopback_address_requires_tls_or_insecure() {
     for service in ["client-addr", "peer-addr", "gossip-addr", "admin-addr", "metrics-addr"] {
         let said = [(service, "10.0.0.1:99")];
         assert_eq!(
@@ -149,7 +149,7 @@ fn without_keys_nothing_beyond_loopback() {
 }
 
 #[test]
-fn with_keys_the_default_route_names_the_host() {
+fn host_defaults_to_the_default_route_with_tls() {
     let address: IpAddr = "10.0.0.7".parse().unwrap();
     let config = parse(&with_keys(&[])).unwrap().settle(|| Ok(address)).unwrap();
     assert_eq!(config.network.client().to_string(), "10.0.0.7:2379");
@@ -163,7 +163,7 @@ fn with_keys_the_default_route_names_the_host() {
 }
 
 #[test]
-fn metrics_beyond_loopback_take_tls() {
+fn non_loopback_metrics_use_mutual_tls_unless_insecure() {
     let transport = |more: &[(&str, &str)]| {
         let said = [&[("host", "10.0.0.8")], more].concat();
         resolve(&with_keys(&said)).unwrap().network.metrics_transport()
@@ -174,7 +174,7 @@ fn metrics_beyond_loopback_take_tls() {
 }
 
 #[test]
-fn keys_come_all_or_not_at_all() {
+fn tls_and_gossip_key_files_are_validated_together() {
     for left_out in KEYS {
         let rest: Vec<_> = KEYS.into_iter().filter(|pair| *pair != left_out).collect();
         let problems = resolve(&flags(&rest)).unwrap_err();
@@ -205,7 +205,7 @@ fn keys_come_all_or_not_at_all() {
 }
 
 #[test]
-fn two_services_cannot_share_an_address() {
+fn two_listeners_cannot_share_an_address() {
     assert_eq!(
         resolve(&flags(&[("peer-addr", ":2379")])).unwrap_err(),
         ["client-addr and peer-addr both listen on 127.0.0.1:2379"]
@@ -216,7 +216,7 @@ fn two_services_cannot_share_an_address() {
 }
 
 #[test]
-fn an_election_takes_five_heartbeats() {
+fn election_timeout_is_at_least_five_heartbeats() {
     let resolve = |pairs: &[(&str, &str)]| resolve(&flags(pairs)).map(|config| config.etcd);
     assert!(resolve(&[("etcd-election-ms", "499")]).is_err());
     assert!(resolve(&[("etcd-heartbeat-ms", "201")]).is_err());
@@ -225,7 +225,7 @@ fn an_election_takes_five_heartbeats() {
 }
 
 #[test]
-fn flags_for_etcd_are_told_apart_by_where_they_are_said() {
+fn etcd_args_are_split_according_to_their_source() {
     let extra = |given: &Given| resolve(given).map(|config| config.etcd.extra);
     let both = Extra::parse(["cors=a,b", "metrics=extensive"]).unwrap();
     assert_eq!(extra(&flags(&[("etcd-arg", "cors=a,b"), ("etcd-arg", "metrics=extensive")])), Ok(both.clone()));
@@ -259,7 +259,7 @@ fn an_unknown_variable_is_a_warning() {
 }
 
 #[test]
-fn everything_wrong_is_reported_at_once() {
+fn all_errors_are_reported_at_once() {
     let said =
         given(&[("host", "here")], &[("E2D_NAME", "a b"), ("E2D_DO_ACCESS_TOKEN", "t")], "hosts = 1\nlog-level = 'no'");
     let problems = resolve(&said).unwrap_err();
@@ -269,7 +269,7 @@ fn everything_wrong_is_reported_at_once() {
 /// A client command resolves the data directory and the backup store even if the daemon's other settings are missing or
 /// invalid.
 #[test]
-fn a_site_needs_nothing_else() {
+fn site_ignores_unrelated_settings() {
     let variables = [("E2D_DATA_DIR", "/d"), ("E2D_REQUIRED_CLUSTER_SIZE", "3"), ("E2D_HOST", "nonsense")];
     let found = site(&given(&[], &variables, "")).unwrap();
     assert_eq!((found.data_dir.as_str(), found.store), ("/d", StoreUrl::None));
@@ -277,7 +277,7 @@ fn a_site_needs_nothing_else() {
 }
 
 #[test]
-fn the_table_is_sound() {
+fn key_declarations_are_consistent() {
     let mut spellings = BTreeSet::new();
     for key in keys::all() {
         let name = key.name;
@@ -296,7 +296,7 @@ fn the_table_is_sound() {
 }
 
 #[test]
-fn the_old_program_s_names_are_all_there() {
+fn all_go_e2d_flags_and_variables_are_declared() {
     let old = "name data-dir host client-addr peer-addr gossip-addr ca-cert ca-key peer-cert peer-key server-cert server-key \
         bootstrap-addrs required-cluster-size health-check-interval health-check-timeout peer-discovery \
         snapshot-backup-url snapshot-url snapshot-compression snapshot-encryption snapshot-interval \
@@ -315,7 +315,7 @@ fn the_old_program_s_names_are_all_there() {
 
 /// The environment of the Go e2d machine image, unchanged except that a directory replaces the S3 bucket.
 #[test]
-fn the_old_image_s_environment_still_works() {
+fn go_e2d_image_environment_is_accepted() {
     let variables = [
         ("E2D_NAME", "k8s-controllers-i-0123456789abcdef0"),
         ("E2D_REQUIRED_CLUSTER_SIZE", "3"),
@@ -340,7 +340,7 @@ fn the_old_image_s_environment_still_works() {
 
 /// Go e2d's AWS flags become the credentials of the backup store.
 #[test]
-fn the_old_aws_keys_work() {
+fn go_e2d_aws_flags_set_the_store_credentials() {
     let said = flags(&[
         ("snapshot-backup-url", "s3://bucket/prod/"),
         ("aws-access-key", "AKIA"),
@@ -353,7 +353,7 @@ fn the_old_aws_keys_work() {
 
 /// Every key accepts its own default and example as a flag, as a variable and in the file.
 #[test]
-fn defaults_and_examples_are_allowed() {
+fn defaults_and_examples_are_valid() {
     for key in keys::all().filter(|key| key.effect == Effect::Works && key.places == Places::All) {
         let mut texts = vec![key.example];
         if let Default::Text(text) = key.default {
@@ -385,7 +385,7 @@ fn defaults_and_examples_are_allowed() {
 
 /// The sample file changes nothing, even with its fixed defaults uncommented.
 #[test]
-fn the_default_file_is_the_defaults() {
+fn sample_file_matches_the_defaults() {
     let file = reference::default_file();
     let plain = resolve(&flags(&[])).unwrap();
     assert_eq!(resolve(&given(&[], &[], &file)).unwrap(), plain);
@@ -433,7 +433,7 @@ proptest! {
 
     /// S22: any input yields a configuration or a non-empty list of errors, each with a hint.
     #[test]
-    fn anything_is_understood_or_refused(
+    fn arbitrary_input_yields_a_config_or_errors_with_hints(
         flags in prop::collection::vec((any_key(), any_value()), 0..4),
         variables in prop::collection::vec((any_key(), prop::collection::vec(any::<u8>(), 0..12), any_value()), 0..4),
         lines in prop::collection::vec((any_key(), any_value()), 0..4),
@@ -466,7 +466,7 @@ proptest! {
 
     /// S18: no combination of addresses and sources exposes a listener without TLS or `--insecure`.
     #[test]
-    fn no_configuration_is_open_by_accident(
+    fn no_listener_is_exposed_without_tls_or_insecure(
         said in prop::collection::vec((any_address_key(), any_address(), 0..3u8), 0..6),
         insecure in any::<bool>(),
         keys in any::<bool>(),
@@ -496,7 +496,7 @@ proptest! {
 
     /// S22: no file content makes the parser panic.
     #[test]
-    fn any_file_is_read_or_refused(text in "(\\PC|\n){0,200}|([a-z-]{1,12} ?= ?[0-9\"'\\[\\]{}a-z,.-]{0,12}\n){0,5}") {
+    fn arbitrary_file_does_not_panic(text in "(\\PC|\n){0,200}|([a-z-]{1,12} ?= ?[0-9\"'\\[\\]{}a-z,.-]{0,12}\n){0,5}") {
         let _ = parse(&given(&[], &[], &text));
     }
 }

@@ -160,14 +160,14 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn go_spellings_of_true_and_false() {
+    fn booleans_accept_go_spellings() {
         assert!(["1", "t", "T", "TRUE", "true", "True"].iter().all(|text| switch(text) == Ok(true)));
         assert!(["0", "f", "F", "FALSE", "false", "False"].iter().all(|text| switch(text) == Ok(false)));
         assert!(["", "yes", "tRUE", " true"].iter().all(|text| switch(text).is_err()));
     }
 
     #[test]
-    fn a_label_cannot_break_a_list_of_members() {
+    fn label_rejects_member_list_separators() {
         assert_eq!(label("k8s-controllers-i-0abc.local_1").unwrap().as_str(), "k8s-controllers-i-0abc.local_1");
         for text in ["", "a,b", "a=b", "a b", "a/b", "a\u{e9}", &"x".repeat(129)] {
             assert!(label(text).is_err(), "{text}");
@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_stay_in_their_range() {
+    fn integer_must_be_within_its_range() {
         assert_eq!(whole(10..=20, "10"), Ok(10));
         assert_eq!(whole(10..=20, "9").unwrap_err().reason, "too small");
         assert_eq!(whole(10..=20, "21").unwrap_err().reason, "too large");
@@ -183,20 +183,20 @@ mod tests {
     }
 
     #[test]
-    fn only_odd_sizes() {
+    fn cluster_size_is_1_3_or_5() {
         assert_eq!(["1", "3", "5"].map(|text| size(text).unwrap().voters()), [1, 3, 5]);
         assert!(["0", "2", "4", "7", "03", "three", ""].iter().all(|text| size(text).is_err()));
     }
 
     #[test]
-    fn a_path_is_something() {
+    fn path_is_non_empty_and_has_no_nul() {
         assert!(path("data").is_ok() && path("").is_err() && path("a\0b").is_err());
     }
 
     proptest! {
         /// S22: no input makes the parsers panic.
         #[test]
-        fn any_text_is_read_or_refused(text in "\\PC{0,40}") {
+        fn arbitrary_input_does_not_panic(text in "\\PC{0,40}") {
             let _ = (switch(&text), path(&text), whole(1..=9, &text), size(&text), label(&text));
             let _ = (log_format(&text), log_level(&text));
         }

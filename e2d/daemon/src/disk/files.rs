@@ -114,7 +114,7 @@ mod tests {
 
     /// S19: only the owner can read state files.
     #[test]
-    fn what_was_written_comes_back_and_is_private() {
+    fn state_files_round_trip_and_are_private() {
         use std::os::unix::fs::PermissionsExt as _;
         let (_dir, home) = home();
         assert!(load(&home).unwrap().identity.is_none());
@@ -131,7 +131,7 @@ mod tests {
 
     /// S22: a damaged or newer file is an error that names the file.
     #[test]
-    fn a_file_that_cannot_be_used_is_named() {
+    fn unusable_file_is_named_in_the_error() {
         let (_dir, home) = home();
         remember(&home, &State { start: 1, ..State::default() }).unwrap();
         assert!(load(&home).unwrap_err().to_string().contains("identity file is missing"));

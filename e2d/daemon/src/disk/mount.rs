@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_named_by_a_file_on_it_or_by_its_device() {
+    fn data_disk_is_a_marker_file_or_a_device() {
         assert_eq!(check(&site(None)), Ok(()));
         assert_eq!(check(&site(Some("/proc/version"))), Ok(()));
         let missing = check(&site(Some("/proc/no-such-mark"))).unwrap_err();

@@ -177,7 +177,7 @@ pub const ALL: &[Metric] = &[
     ),
 ];
 
-/// Generates `docs/metrics.md`.
+/// Generates `docs/reference/metrics.md`.
 #[must_use]
 pub fn page() -> String {
     let mut page = String::from(

@@ -55,7 +55,7 @@ fn scraped(picture: &Picture) -> String {
 
 /// Every sample has a definition with the same labels, and every definition has a sample.
 #[test]
-fn the_table_is_what_is_measured() {
+fn samples_match_the_metric_definitions() {
     let samples = samples::of(&full(), Timestamp::from_second(1_090).unwrap());
     for sample in &samples {
         let metric = ALL.iter().find(|metric| metric.name == sample.metric);
@@ -70,13 +70,13 @@ fn the_table_is_what_is_measured() {
 }
 
 #[test]
-fn the_page_is_the_table() {
+fn committed_metrics_page_is_up_to_date() {
     let committed = include_str!("../../../../docs/reference/metrics.md");
     assert_eq!(committed, page(), "write it: cargo xtask fix");
 }
 
 #[test]
-fn the_text_says_what_is_known() {
+fn scrape_reports_the_published_values() {
     let text = scraped(&full());
     for line in [
         "e2d_ready 1.0",
@@ -105,7 +105,7 @@ fn the_text_says_what_is_known() {
 
 /// An unknown value is omitted, because a zero would look like a measurement.
 #[test]
-fn what_is_not_known_is_absent() {
+fn unknown_values_are_omitted() {
     let status = StatusReply { role: "none".into(), ..StatusReply::default() };
     let text = scraped(&Picture { status, ..Picture::default() });
     for absent in [

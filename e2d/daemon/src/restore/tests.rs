@@ -57,7 +57,7 @@ async fn assert_same_result(version: EtcdVersion, fixture: &str) {
 }
 
 #[tokio::test]
-async fn the_result_equals_a_full_etcdutl_restore() {
+async fn in_place_restore_equals_a_full_etcdutl_restore() {
     for fixture in ["etcd-3.4/snap.db", "etcd-3.6/snap.db", "etcd-3.6-raised/db"] {
         assert_same_result(EtcdVersion::V3_6, fixture).await;
     }
@@ -86,7 +86,7 @@ mod slow {
     use super::*;
 
     #[tokio::test]
-    async fn other_releases_restore_the_same_in_place() {
+    async fn in_place_restore_matches_etcdutl_3_5_and_3_7() {
         assert_same_result(EtcdVersion::V3_5, "etcd-3.4/snap.db").await;
         assert_same_result(EtcdVersion::V3_7, "etcd-3.6/snap.db").await;
     }

@@ -42,7 +42,11 @@ pub(super) enum Event {
         poll: Box<Result<StorePoll, Trouble>>,
     },
     /// A cluster's liveness record was polled, starting at `at`.
-    Liveness { cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, Trouble> },
+    Liveness {
+        cluster: ClusterId,
+        at: Moment,
+        poll: Result<LivenessRecord, Trouble>,
+    },
     /// This machine's name at the cloud provider.
     Machine(String),
     /// Machines that `--cloud-program` reports as terminated.
@@ -74,7 +78,11 @@ pub(super) enum Event {
     /// The data directory was inspected.
     Data(DataDir),
     /// An action finished.
-    Done { track: Track, action: Box<Action>, outcome: Outcome },
+    Done {
+        track: Track,
+        action: Box<Action>,
+        outcome: Outcome,
+    },
     Request(Request),
     /// A leadership transfer that an operator requested finished.
     LeaderMoved {
@@ -165,7 +173,10 @@ pub(super) enum Outcome {
     Compared(e2d_backup::segment::Compared),
     Defragmented(Defragmented),
     /// A restore drill finished.
-    Drilled { message: String, passed: bool },
+    Drilled {
+        message: String,
+        passed: bool,
+    },
     /// Another node won a conditional write.
     Conflict(String),
     /// The action failed, or its result is unknown.

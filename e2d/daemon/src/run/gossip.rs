@@ -331,7 +331,7 @@ mod tests {
 
     /// S13 S20: a node that restarts at another address briefly has two gossip entries, but counts once.
     #[test]
-    fn of_several_processes_of_a_node_one_counts() {
+    fn node_with_several_gossip_entries_counts_once() {
         let process = |node: u64, boot: u64, state: State, since: u64| {
             let addr = SocketAddr::from(([10, 0, 0, 1], 7980 + u16::try_from(boot).unwrap_or(0)));
             let peer = Peer { node: NodeId(node), boot: BootId(boot), addr };

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn it_stays_bounded_and_keeps_the_newest() {
+    fn rotation_bounds_the_log_and_keeps_the_newest_entries() {
         let dir = tempfile::tempdir().unwrap();
         let journal = Journal::new(Utf8Path::from_path(dir.path()).unwrap());
         let entry = |n: usize| Entry {

@@ -118,7 +118,7 @@ mod tests {
 
     /// S15
     #[test]
-    fn a_drill_dated_in_the_future_neither_postpones_nor_hides_the_next() {
+    fn future_dated_drill_neither_postpones_nor_hides_the_next() {
         assert_eq!(last(&[(1, 5), (2, 30)], 20), 30);
         assert_eq!(drill_age(hour(20), hour(30)), Duration::MAX);
         assert_eq!(last(&[(1, 5), (2, 30), (2, 20)], 29), 20);

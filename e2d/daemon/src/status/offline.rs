@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn a_recovery_is_not_reported_as_a_pause() {
+    fn recovery_is_not_reported_as_a_pause() {
         use e2d_core::ending::{Ending, Next};
         let is_complete = |state, next| {
             let ending = Some(Ending { next, lost: vec![], by: "operator".into(), automatic: false });
@@ -243,7 +243,7 @@ mod tests {
 
     /// S21: the most recent member list wins, and another lineage's is ignored.
     #[test]
-    fn the_newest_word_on_the_members_is_taken() {
+    fn newest_member_list_is_used() {
         let listed = |recall: &Recall, stored: Option<Lineage>| {
             let (members, source) = members(recall, stored.as_ref());
             (members.iter().map(|member| member.member.0).collect::<Vec<_>>(), source)

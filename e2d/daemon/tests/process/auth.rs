@@ -125,7 +125,7 @@ fn restore_and_import_keep_authentication() -> Result<()> {
 }
 
 #[test]
-fn without_credentials_a_pre_auth_snapshot_needs_the_override() -> Result<()> {
+fn pre_auth_snapshot_needs_the_override_without_credentials() -> Result<()> {
     let mut cluster = Cluster::new("auth-refused", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     cluster.etcdctl(0, &["put", "early", "1"])?;

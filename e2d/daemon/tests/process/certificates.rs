@@ -89,7 +89,7 @@ fn certificates_renewed_in_the_future_are_reissued_automatically() -> Result<()>
 }
 
 #[test]
-fn certificates_that_a_clock_step_expires_are_renewed_at_once() -> Result<()> {
+fn certificates_expired_by_a_clock_step_are_renewed_at_once() -> Result<()> {
     let mut cluster = with_tls("overtaken", EtcdVersion::V3_6, true)?;
     let clock = cluster.clock()?;
     cluster.serve()?;
@@ -100,7 +100,7 @@ fn certificates_that_a_clock_step_expires_are_renewed_at_once() -> Result<()> {
 }
 
 #[test]
-fn without_the_ca_key_status_and_doctor_name_the_renewal() -> Result<()> {
+fn status_and_doctor_print_the_renew_command_without_a_ca_key() -> Result<()> {
     let mut cluster = with_tls("future-files", EtcdVersion::V3_6, false)?;
     let ahead = e2d_testkit::Clock::open(&cluster.path(""), "ahead")?;
     ahead.set(300 * DAY)?;
@@ -121,7 +121,7 @@ fn without_the_ca_key_status_and_doctor_name_the_renewal() -> Result<()> {
 }
 
 #[test]
-fn an_expired_certificate_names_a_renewal_that_works() -> Result<()> {
+fn expired_certificate_error_prints_a_working_renew_command() -> Result<()> {
     let mut cluster = with_tls("expired", EtcdVersion::V3_6, true)?;
     cluster.clock()?.set(400 * DAY)?;
     let output = cluster.shell(0, &cluster.path(""), "e2d run")?;
@@ -154,7 +154,7 @@ fn post(cluster: &Cluster, certificate: &str, path: &str, token: &str, body: &st
 }
 
 #[test]
-fn the_http_gateway_accepts_a_certificate_without_a_common_name() -> Result<()> {
+fn http_gateway_accepts_a_certificate_without_a_common_name() -> Result<()> {
     let mut cluster = with_tls("gateway", EtcdVersion::V3_6, true)?;
     cluster.set("E2D_ETCD_CERT_AUTH", "true");
     cluster.serve()?;
@@ -180,7 +180,7 @@ fn the_http_gateway_accepts_a_certificate_without_a_common_name() -> Result<()> 
 }
 
 #[test]
-fn etcdctl_does_not_warn_about_the_environment_of_etcd_3_4_or_later() -> Result<()> {
+fn env_output_causes_no_etcdctl_warning() -> Result<()> {
     let mut cluster = with_tls("env", EtcdVersion::V3_6, true)?;
     cluster.serve()?;
     for version in EtcdVersion::covered()?.into_iter().chain([EtcdVersion::V3_4]) {

@@ -108,7 +108,7 @@ async fn restored(store: &Arc<dyn Store>, folder: &Utf8Path, at: i64) -> Result<
 /// Samples fifty random revisions of a live etcd under puts, deletes, transactions, lease expiry and compaction. Each
 /// must be restored with the same values, versions, revisions and leases, whichever snapshot is its base.
 #[tokio::test(flavor = "multi_thread")]
-async fn every_revision_comes_back_as_it_was() -> Result<()> {
+async fn every_sampled_revision_is_restored_exactly() -> Result<()> {
     let mut cluster = Cluster::new("changes", EtcdVersion::V3_6, 1)?;
     cluster.start_with(0, &["--delta-interval", "100ms", "--delta-size", "16KiB", "--snapshot-interval", "1s"])?;
     cluster.serves(0)?;
@@ -194,7 +194,7 @@ async fn serves_again(folder: &Utf8Path, expected: &Keyspace) -> Result<()> {
 
 /// T4: a graceful stop loses no write, even those that e2d had not yet received from its watch when it got SIGTERM.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_stop_leaves_everything_in_the_store() -> Result<()> {
+async fn graceful_stop_backs_up_every_write() -> Result<()> {
     let mut cluster = Cluster::new("stopped", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
@@ -218,7 +218,7 @@ async fn a_stop_leaves_everything_in_the_store() -> Result<()> {
 
 /// Stopping a node during a snapshot cancels the snapshot, and is not logged as a failed action.
 #[tokio::test(flavor = "multi_thread")]
-async fn an_archive_is_broken_off_by_a_stop() -> Result<()> {
+async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {
     let mut cluster = Cluster::new("broken-off", EtcdVersion::V3_6, 1)?;
     let begun =
         |cluster: &Cluster| Ok::<_, anyhow::Error>(cluster.log(0)?.matches("take and verify a snapshot").count());
@@ -255,7 +255,7 @@ async fn an_archive_is_broken_off_by_a_stop() -> Result<()> {
 /// T4, S21: revisions that were compacted before they were backed up break the delta chain. The node reports that, and
 /// immediately takes a snapshot as the base of a new chain.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_record_that_is_cut_off_begins_anew() -> Result<()> {
+async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> {
     let mut cluster = Cluster::new("cut-off", EtcdVersion::V3_6, 1)?;
     let line = cluster.keep_backups_in_a_bucket()?;
     cluster.serve()?;
@@ -288,7 +288,7 @@ async fn a_record_that_is_cut_off_begins_anew() -> Result<()> {
 /// S15: a rolled-back disk reuses revision numbers that the store already has for other writes. The delta chain must
 /// not mix the two histories, so a new chain starts where they meet.
 #[test]
-fn a_history_that_went_back_is_not_gone_on_with() -> Result<()> {
+fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
     let mut cluster = Cluster::new("went-back", EtcdVersion::V3_6, 1)?;
     let put = |cluster: &Cluster, value: &str| cluster.etcdctl(0, &["put", "k", value]).map(drop);
     cluster.serve()?;
@@ -334,7 +334,7 @@ fn copy(from: &Utf8Path, to: &Utf8Path) -> Result<()> {
 /// S14: expired snapshots and their deltas are pruned automatically, but the newest three snapshots are kept at any
 /// age.
 #[test]
-fn what_no_rule_keeps_is_deleted() -> Result<()> {
+fn expired_backups_are_pruned_automatically() -> Result<()> {
     let mut cluster = Cluster::new("pruned", EtcdVersion::V3_6, 1)?;
     cluster.start_with(
         0,

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 #[test]
-fn a_multipart_snapshot_is_stored_and_restored_without_checksum_headers() -> Result<()> {
+fn multipart_snapshot_is_restored_without_checksum_headers() -> Result<()> {
     let mut cluster = Cluster::new("no-checksums", EtcdVersion::V3_6, 1)?;
     let (server, parts) = (cluster.keep_backups_in_a_bucket()?, Arc::new(AtomicUsize::new(0)));
     let counter = parts.clone();

@@ -22,7 +22,7 @@ fn between_writes() -> String {
 }
 
 #[test]
-fn a_restore_after_a_clock_step_has_the_right_data_or_is_refused() -> Result<()> {
+fn restore_at_a_time_is_correct_or_refused_after_a_clock_step() -> Result<()> {
     let mut cluster = Cluster::new("clock-restore", EtcdVersion::V3_6, 1)?;
     let clock = cluster.clock()?;
     cluster.serve()?;
@@ -56,7 +56,7 @@ fn a_restore_after_a_clock_step_has_the_right_data_or_is_refused() -> Result<()>
 
 /// S14
 #[test]
-fn a_clock_that_jumps_ahead_expires_no_backup() -> Result<()> {
+fn forward_clock_jump_expires_no_backup() -> Result<()> {
     let mut cluster = Cluster::new("clock-retention", EtcdVersion::V3_6, 1)?;
     let clock = cluster.clock()?;
     cluster.start_with(0, &["--snapshot-interval", "1s"])?;

@@ -8,7 +8,7 @@ use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::process::Command;
 
 #[test]
-fn stray_files_and_the_name_survive_a_restart() -> Result<()> {
+fn unrelated_files_and_the_node_name_survive_a_restart() -> Result<()> {
     let mut cluster = Cluster::new("strays", EtcdVersion::V3_6, 1)?;
     let dir = cluster.data_dir(0);
     fs_err::create_dir_all(dir.join("old"))?;
@@ -47,7 +47,7 @@ fn snapshot_save_writes_a_file_that_etcdutl_restores() -> Result<()> {
 }
 
 #[test]
-fn an_unusable_path_is_reported_with_its_setting() -> Result<()> {
+fn unusable_path_is_reported_with_its_flag() -> Result<()> {
     let programs = Parts::locate()?.etcd(EtcdVersion::V3_6)?;
     for flag in ["--data-dir", "--etcd-password-file", "--etcd-bin-dir"] {
         let mut run = e2d();

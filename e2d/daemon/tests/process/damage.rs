@@ -53,7 +53,7 @@ fn flip_bytes(mut bytes: Vec<u8>) -> Vec<u8> {
 
 /// S3 S15
 #[test]
-fn a_truncated_snapshot_is_bypassed() -> Result<()> {
+fn restore_skips_a_truncated_snapshot() -> Result<()> {
     let (mut cluster, _) = lose_newest_snapshot("truncated", 1, |bytes| bytes[..100].to_vec())?;
     cluster.serve()?;
     assert_eq!(cluster.etcdctl(0, &["get", "a", "c", "--print-value-only"])?, "a\nb\n");
@@ -62,7 +62,7 @@ fn a_truncated_snapshot_is_bypassed() -> Result<()> {
 
 /// S3 S15
 #[test]
-fn a_damaged_snapshot_is_bypassed_when_deltas_reach_the_same_revision() -> Result<()> {
+fn restore_skips_a_damaged_snapshot_if_deltas_cover_it() -> Result<()> {
     let (mut cluster, _) = lose_newest_snapshot("fallback", 3, flip_bytes)?;
     cluster.serve()?;
     assert_eq!(cluster.etcdctl(0, &["get", "a", "c", "--print-value-only"])?, "a\nb\n");
@@ -73,7 +73,7 @@ fn a_damaged_snapshot_is_bypassed_when_deltas_reach_the_same_revision() -> Resul
 
 /// S3 S21
 #[test]
-fn a_fallback_that_loses_data_waits_for_the_printed_command() -> Result<()> {
+fn lossy_fallback_waits_for_the_printed_command() -> Result<()> {
     let (mut cluster, store) = lose_newest_snapshot("lossy", 1, flip_bytes)?;
     fs_err::remove_dir_all(store.join("segments"))?;
     cluster.start(0)?;
@@ -111,7 +111,7 @@ fn with_failing_etcd(name: &str, marker: &str, failure: &str) -> Result<(Cluster
 
 /// S6 S12
 #[test]
-fn a_fault_that_survives_a_resync_is_resynced_only_once() -> Result<()> {
+fn persistent_fault_causes_only_one_resync() -> Result<()> {
     let (mut cluster, old) = with_failing_etcd("incurable", "../broken", "echo 'panic: bad binary' >&2; exit 2")?;
     let is_failing = |status: &Value| status["phase"] == "joining" && is_degraded(status, "EtcdCrashLoop");
     let node = cluster.until(0, "the resync to fail", is_failing)?["node"].clone();
@@ -131,7 +131,7 @@ mod slow {
 
     /// S12 S13
     #[test]
-    fn a_member_that_hangs_on_its_data_is_resynced() -> Result<()> {
+    fn member_that_hangs_on_its_data_is_resynced() -> Result<()> {
         let (cluster, old) = with_failing_etcd("hang", "member/snap/poison", "exec sleep 600")?;
         wait_for(PATIENCE * 3, "two hangs", || -> Result<()> {
             ensure!(cluster.log(0)?.matches("EtcdHung").count() == 2);

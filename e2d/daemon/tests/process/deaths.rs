@@ -330,7 +330,7 @@ fn in_clear(folder: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
 /// An incomplete snapshot is never listed, the backed-up revision never decreases, and every acknowledged write
 /// survives: first with the disk, and finally without it.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_death_at_any_step_of_a_backup_costs_nothing() -> Result<()> {
+async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
     let flags = ["--snapshot-interval", "1s", "--delta-interval", "100ms"];
     let mut stage = Stage::new("backup_deaths", &flags)?;
     stage.start()?;
@@ -382,7 +382,7 @@ async fn a_death_at_any_step_of_a_backup_costs_nothing() -> Result<()> {
 
 /// S3 S9 S15 S19: a replacement node is killed at each step of its restore, and still ends up with every write.
 #[test]
-fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
+fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
     let mut stage = Stage::new("restore_deaths", &["--delta-interval", "100ms"])?;
     stage.start()?;
     stage.open();
@@ -429,7 +429,7 @@ fn a_death_at_any_step_of_a_restore_costs_nothing() -> Result<()> {
 /// are newer than the revision that the new epoch was restored from. They must never be restored, even if the disk is
 /// lost again before the new epoch has a snapshot of its own.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_write_of_an_epoch_that_is_over_changes_nothing() -> Result<()> {
+async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
     let mut stage = Stage::new("late_writes", &["--delta-interval", "100ms"])?;
     stage.start()?;
     stage.open();
@@ -484,7 +484,7 @@ async fn a_write_of_an_epoch_that_is_over_changes_nothing() -> Result<()> {
 
 /// T7 S3 S15 S19: the node is killed at each step of a pause and of the following resume.
 #[test]
-fn a_death_at_any_step_of_a_pause_costs_nothing() -> Result<()> {
+fn crash_at_any_pause_or_resume_step_loses_nothing() -> Result<()> {
     let mut stage = Stage::new("pause_deaths", &[])?;
     stage.start()?;
     stage.open();
@@ -518,7 +518,7 @@ fn a_death_at_any_step_of_a_pause_costs_nothing() -> Result<()> {
 /// S3: during a pause, the disk may be lost before its final snapshot is stored. The pending delta is therefore
 /// uploaded first.
 #[test]
-fn a_sealed_disk_is_lost_before_its_archive_is_stored() -> Result<()> {
+fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     let mut stage = Stage::new("sealed_loss", &["--delta-interval", "1h"])?;
     stage.start()?;
     stage.open();

@@ -10,7 +10,7 @@ use std::os::unix::fs::FileExt as _;
 /// S3, S22: data written by a newer etcd is refused before etcd starts (3.4 would serve it), and is left untouched. The
 /// right etcd version then serves it.
 #[test]
-fn data_of_a_newer_etcd_is_refused_untouched() -> Result<()> {
+fn data_of_a_newer_etcd_is_refused_and_untouched() -> Result<()> {
     let mut cluster = Cluster::new("newer", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     cluster.etcdctl(0, &["put", "kept", "yes"])?;
@@ -30,7 +30,7 @@ fn data_of_a_newer_etcd_is_refused_untouched() -> Result<()> {
 /// nor the store. If its etcd is already running, it keeps serving and reports the mismatch. With its own store, it
 /// starts normally.
 #[test]
-fn data_beside_another_clusters_store_is_refused_untouched() -> Result<()> {
+fn another_clusters_store_is_refused_and_untouched() -> Result<()> {
     let mut cluster = Cluster::new("mixed", EtcdVersion::V3_6, 1)?;
     let [ours, theirs] = ["ours", "theirs"].map(|name| cluster.data_dir(0).with_file_name(name));
     let url = |store: &Utf8Path| format!("file://{store}/");
@@ -66,7 +66,7 @@ fn data_beside_another_clusters_store_is_refused_untouched() -> Result<()> {
 
 /// S19: an interrupted restore leaves no copy of the database behind.
 #[test]
-fn what_a_torn_restore_left_is_removed_at_the_start() -> Result<()> {
+fn startup_removes_the_files_of_an_interrupted_restore() -> Result<()> {
     let mut cluster = Cluster::new("torn", EtcdVersion::V3_6, 1)?;
     let home = cluster.data_dir(0).join("e2d");
     fs_err::create_dir_all(home.join("restore/member/snap"))?;
@@ -80,7 +80,7 @@ fn what_a_torn_restore_left_is_removed_at_the_start() -> Result<()> {
 /// S21: while the daemon is down, `e2d status` and `e2d members` report that, show what the disk and the backup store
 /// contain, and change nothing.
 #[test]
-fn a_node_that_is_down_is_shown_by_its_disk_and_the_store() -> Result<()> {
+fn offline_status_reads_the_disk_and_the_store() -> Result<()> {
     let mut cluster = Cluster::new("down", EtcdVersion::V3_6, 1)?;
     for verb in ["status", "members"] {
         let nothing = cluster.refuses(0, 75, &[verb])?;
@@ -128,7 +128,7 @@ fn a_node_that_is_down_is_shown_by_its_disk_and_the_store() -> Result<()> {
 
 /// S21: a daemon that waits for its data disk has no admin socket, but `e2d status` still reports the missing disk.
 #[test]
-fn a_missing_data_disk_is_named() -> Result<()> {
+fn status_reports_a_missing_data_disk() -> Result<()> {
     let mut cluster = Cluster::new("no-disk", EtcdVersion::V3_6, 1)?;
     let mark = cluster.data_dir(0).with_extension("mark");
     cluster.start_with(0, &["--data-disk", mark.as_str()])?;
@@ -158,7 +158,7 @@ const TAKEN_BACK: &str = "RestoredAlarmDisarmed";
 /// detects it (3.4 does not here), the CORRUPT alarm blocks writes until the resync, and is then disarmed
 /// automatically.
 #[test]
-fn a_member_whose_data_goes_bad_is_filled_again() -> Result<()> {
+fn silently_corrupted_member_is_resynced() -> Result<()> {
     let (right, wrong) = (b"the-right-words", b"the-wrong-words");
     for (version, notices) in [(EtcdVersion::V3_4, false), (EtcdVersion::V3_6, true)] {
         let mut cluster = Cluster::new("bad", version, 3)?;
@@ -219,7 +219,7 @@ fn a_member_whose_data_goes_bad_is_filled_again() -> Result<()> {
 /// S13 S21: a snapshot taken during a NOSPACE alarm can be restored. The restored alarm would keep the epoch from going
 /// live, so e2d disarms it and logs that.
 #[test]
-fn an_alarm_does_not_outlive_a_restore() -> Result<()> {
+fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("alarm", version, 1)?;
         cluster.own_programs()?;
@@ -266,7 +266,7 @@ fn an_alarm_does_not_outlive_a_restore() -> Result<()> {
 /// S21: if etcd requires authentication and e2d has no credentials, the status reports that with a remedy. The
 /// condition clears when authentication is disabled.
 #[test]
-fn an_etcd_that_is_locked_says_so() -> Result<()> {
+fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("locked", version, 1)?;
         cluster.start(0)?;
@@ -293,7 +293,7 @@ fn an_etcd_that_is_locked_says_so() -> Result<()> {
 /// S3, S21: the only surviving member waits, names the unreachable members and the remedy, and recovers when one
 /// returns.
 #[test]
-fn a_lone_survivor_names_the_lost_and_the_way_out() -> Result<()> {
+fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
     let mut cluster = Cluster::new("alone", EtcdVersion::V3_6, 3)?;
     cluster.serve()?;
     cluster.until(0, "a verified archive", |status| status["store"]["verified"] != 0)?;

@@ -32,7 +32,7 @@ pub(crate) fn get(address: Ipv4Addr, path: &str) -> Result<(u16, String)> {
 
 /// S21: `/healthz`, `/readyz` and `/metrics` reflect the node's state, and a frozen etcd is not ready.
 #[test]
-fn health_readiness_and_metrics_say_what_is_so() -> Result<()> {
+fn health_readiness_and_metrics_reflect_the_node_state() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("doors", version, 1)?;
         cluster.serve()?;
@@ -154,7 +154,7 @@ impl Tree {
 /// S18: the admin API requires a client certificate from the cluster's CA, whose organization determines the role.
 /// SIGHUP loads a renewed server certificate, and rejects an invalid one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_admin_api_takes_mutual_tls_and_roles() -> Result<()> {
+async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     let scratch = Scratch::new("tree")?;
     let mut cluster = Cluster::new("tls", EtcdVersion::V3_6, 1)?;
     let address = cluster.address(0);
@@ -283,7 +283,7 @@ fn certificates_are_renewed_while_a_node_runs() -> Result<()> {
 /// S14: the lineage object's owner MAC is rewritten when the gossip key changes: from no key to a key, and from one key
 /// to the next. The cluster keeps owning the store, and backups continue.
 #[test]
-fn the_mark_in_the_store_follows_the_gossip_key() -> Result<()> {
+fn owner_mac_follows_gossip_key_rotation() -> Result<()> {
     let scratch = Scratch::new("marks")?;
     let mut cluster = Cluster::new("marked", EtcdVersion::V3_6, 1)?;
     let tree = Tree::new(&scratch.path().join("ours"))?;
@@ -343,7 +343,7 @@ fn the_mark_in_the_store_follows_the_gossip_key() -> Result<()> {
 /// S22: an unusable certificate or key makes startup exit with code 78 before etcd starts. The error names the flag,
 /// the file and, if relevant, the date.
 #[test]
-fn a_bad_certificate_is_named_at_the_start() -> Result<()> {
+fn invalid_certificate_is_reported_at_startup() -> Result<()> {
     let scratch = Scratch::new("bad-tree")?;
     let mut cluster = Cluster::new("bad-tls", EtcdVersion::V3_6, 1)?;
     let address = cluster.address(0);
@@ -390,7 +390,7 @@ fn a_bad_certificate_is_named_at_the_start() -> Result<()> {
 /// S22: a directory where a flag expects a file, or the reverse, makes startup exit with code 78 and an error that
 /// names the path.
 #[test]
-fn a_folder_for_a_file_and_a_file_for_a_folder_are_named() -> Result<()> {
+fn path_of_the_wrong_type_is_reported_at_startup() -> Result<()> {
     let scratch = Scratch::new("kinds-tree")?;
     let mut cluster = Cluster::new("kinds", EtcdVersion::V3_6, 1)?;
     let tree = Tree::new(&scratch.path().join("ours"))?;

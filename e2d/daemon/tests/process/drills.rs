@@ -29,12 +29,12 @@ fn is_complete(status: &Value) -> bool {
 /// data matches the cluster. Other nodes report the result and how long the restore took. In a single-node cluster, the
 /// only member runs the drill.
 #[test]
-fn backups_are_restored_for_practice_under_writes() -> Result<()> {
+fn drills_pass_under_write_load() -> Result<()> {
     practises(&[(EtcdVersion::V3_6, 3)])
 }
 
 #[test]
-fn backups_of_older_etcds_are_restored_for_practice() -> Result<()> {
+fn drills_pass_on_older_etcd_versions() -> Result<()> {
     practises(&[(EtcdVersion::V3_4, 1), (EtcdVersion::V3_5, 1)])
 }
 
@@ -92,7 +92,7 @@ fn practises(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
 /// `e2d snapshot verify --drill` runs a drill whether the node is up or down. If it is down, there is no cluster to
 /// compare with. A result that was compared is recorded in the backup store.
 #[test]
-fn a_backup_is_restored_for_practice_by_hand() -> Result<()> {
+fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
     let mut cluster = Cluster::new("by-hand", EtcdVersion::V3_6, 1)?;
     cluster.start_with(0, &["--drill-interval", "0"])?;
     cluster.serves(0)?;
@@ -123,7 +123,7 @@ fn a_backup_is_restored_for_practice_by_hand() -> Result<()> {
 /// Silent corruption of the member's database makes it differ from the intact backup. The drill fails, the status gives
 /// a remedy, and a new snapshot is taken immediately.
 #[test]
-fn a_backup_that_differs_from_the_cluster_is_found() -> Result<()> {
+fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
     let (right, wrong) = (b"the-right-words", b"the-wrong-words");
     let mut cluster = Cluster::new("differs", EtcdVersion::V3_6, 1)?;
     // The next drill passes, so the interval must be long enough to read the status in between.
@@ -163,7 +163,7 @@ fn a_backup_that_differs_from_the_cluster_is_found() -> Result<()> {
 /// S19: an interrupted drill leaves no copy of the database. A graceful stop does not wait for the drill, and removes
 /// the copy; after a kill, the next start removes it.
 #[test]
-fn a_drill_that_is_cut_short_leaves_nothing() -> Result<()> {
+fn interrupted_drill_leaves_no_database_copy() -> Result<()> {
     let mut cluster = Cluster::new("cut-short", EtcdVersion::V3_6, 1)?;
     let programs = cluster.own_programs()?;
     ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.replace(name, EtcdVersion::V3_6))?;

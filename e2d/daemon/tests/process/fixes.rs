@@ -61,7 +61,7 @@ fn tear_database(cluster: &mut Cluster, n: usize) -> Result<()> {
 
 /// S3 S6 S21
 #[test]
-fn a_torn_database_is_restored_by_the_printed_command() -> Result<()> {
+fn torn_database_is_restored_by_the_printed_command() -> Result<()> {
     let mut cluster = Cluster::new("torn", EtcdVersion::V3_6, 1)?;
     // The default store is inside the data directory, and must survive the quarantine.
     cluster.keep_backups_in("");
@@ -81,7 +81,7 @@ mod slow {
 
     /// S3 S6
     #[test]
-    fn a_torn_database_is_restored_automatically_or_by_a_cluster_restore() -> Result<()> {
+    fn torn_database_is_restored_automatically_or_by_cluster_restore() -> Result<()> {
         let mut cluster = cluster("torn-auto", 1)?;
         tear_database(&mut cluster, 0)?;
         cluster.start_with(0, &["--quorum-loss-policy", "auto"])?;
@@ -122,7 +122,7 @@ mod slow {
 
     /// S4 S21
     #[test]
-    fn followers_manage_the_cluster_even_if_the_leaders_daemon_is_down() -> Result<()> {
+    fn followers_manage_the_cluster_while_the_leaders_daemon_is_down() -> Result<()> {
         let mut cluster = cluster("unsupervised", 3)?;
         let old = cluster.leader()?;
         let (new, follower) = ((old + 1) % 3, (old + 2) % 3);
@@ -152,7 +152,7 @@ mod slow {
 
     /// S1 S21: nothing proves that the old machine is gone.
     #[test]
-    fn a_node_on_another_machine_restores_with_the_printed_command() -> Result<()> {
+    fn node_on_another_machine_restores_with_the_printed_command() -> Result<()> {
         let mut cluster = cluster("elsewhere", 1)?;
         cluster.kill(0)?;
         wait_for(PATIENCE, "the disk to go", || fs_err::remove_dir_all(cluster.data_dir(0)))?;
@@ -167,7 +167,7 @@ mod slow {
 
     /// S3 S11 S21
     #[test]
-    fn a_rolled_back_disk_is_replaced_by_the_newer_backup() -> Result<()> {
+    fn rolled_back_disk_is_replaced_by_the_newer_backup() -> Result<()> {
         let mut cluster = cluster("rolled-back", 1)?;
         cluster.stop(0)?;
         let (data, copy) = (cluster.data_dir(0), cluster.data_dir(0).with_file_name("copy"));
@@ -188,7 +188,7 @@ mod slow {
 
     /// S16 S21
     #[test]
-    fn an_abandoned_restore_is_retried_on_old_disks_by_the_printed_command() -> Result<()> {
+    fn abandoned_restore_is_retried_on_old_disks_by_the_printed_command() -> Result<()> {
         let mut cluster = cluster("abandoned", 3)?;
         let disks: Vec<_> = (0..3).map(|n| (cluster.data_dir(n), cluster.data_dir(n).with_extension("old"))).collect();
         (0..3).try_for_each(|n| cluster.kill(n))?;
@@ -233,7 +233,7 @@ mod slow {
 
     /// S21
     #[test]
-    fn a_corrupt_alarm_among_mixed_releases_is_disarmed_by_the_printed_command() -> Result<()> {
+    fn mixed_release_corrupt_alarm_is_disarmed_by_the_printed_command() -> Result<()> {
         let mut cluster = seeded(Cluster::new("mixed-alarm", EtcdVersion::V3_5, 3)?)?;
         cluster.stop(2)?;
         cluster.install(EtcdVersion::V3_6)?;
@@ -258,7 +258,7 @@ mod slow {
     }
 
     #[test]
-    fn a_blocked_request_times_out_with_its_cause() -> Result<()> {
+    fn blocked_request_times_out_with_its_cause() -> Result<()> {
         let mut cluster = cluster("timeout", 1)?;
         cluster.say(0, &["pause", "--yes"])?;
         tear_database(&mut cluster, 0)?;

@@ -17,7 +17,7 @@ fn state(folder: &Utf8Path) -> Result<(u32, i64, i64, Vec<String>)> {
 /// S6 S22: if `--data-dir` mistakenly names a directory with foreign files or another owner, e2d exits with code 78 and
 /// changes neither its permissions nor its contents.
 #[test]
-fn a_strangers_folder_is_left_as_it_was() -> Result<()> {
+fn foreign_directory_is_refused_and_untouched() -> Result<()> {
     let mut cluster = Cluster::new("stranger", EtcdVersion::V3_6, 1)?;
     let folder = cluster.data_dir(0);
     fs_err::create_dir(&folder)?;
@@ -47,7 +47,7 @@ fn refused(cluster: &mut Cluster, why: &str) -> Result<()> {
 /// S14: the backup store may be inside the data directory, except at reserved paths. It does not make the directory
 /// foreign, either before the first start or after the etcd data is lost, and the data is restored from it.
 #[test]
-fn backups_beside_the_data_are_no_stranger() -> Result<()> {
+fn backup_store_inside_the_data_directory_is_accepted() -> Result<()> {
     let mut cluster = Cluster::new("beside", EtcdVersion::V3_6, 1)?;
     let folder = cluster.data_dir(0);
     for taken in ["", "member/backups/", "e2d/", "e2d/quarantine/"] {

@@ -39,7 +39,7 @@ fn holds(cluster: &Cluster, form: &str) -> Result<()> {
 /// command. After the import, it starts from the latest backup, in any format, with every key unchanged and a bumped
 /// revision.
 #[test]
-fn every_form_is_imported() -> Result<()> {
+fn every_go_e2d_backup_format_is_imported() -> Result<()> {
     let versions: Vec<EtcdVersion> =
         EtcdVersion::covered()?.into_iter().filter(|version| *version != EtcdVersion::V3_4).collect();
     let forms = [
@@ -86,7 +86,7 @@ fn every_form_is_imported() -> Result<()> {
 /// S15: an `etcdctl` snapshot file is imported before the first node starts. A snapshot of the new cluster is then
 /// exported in Go e2d's format, and etcd 3.4 restores it the way Go e2d would.
 #[test]
-fn a_snapshot_is_imported_and_the_way_back_is_open() -> Result<()> {
+fn etcdctl_snapshot_is_imported_and_exported_for_rollback() -> Result<()> {
     let mut cluster = Cluster::new("back", EtcdVersion::V3_6, 1)?;
     let folder = cluster.data_dir(0).with_file_name("store");
     let url = format!("file://{folder}/");

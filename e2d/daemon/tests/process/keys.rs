@@ -9,7 +9,7 @@ use std::os::unix::fs::PermissionsExt as _;
 
 /// S17: deltas encrypted with a lost key are unusable, so a new delta chain starts with the new key.
 #[test]
-fn a_record_under_a_lost_key_begins_anew() -> Result<()> {
+fn lost_key_starts_a_new_delta_chain() -> Result<()> {
     let mut cluster = Cluster::new("lost-key", EtcdVersion::V3_6, 1)?;
     for n in 0..2 {
         let file = cluster.data_dir(0).with_file_name(format!("{n}.key"));
@@ -32,7 +32,7 @@ fn a_record_under_a_lost_key_begins_anew() -> Result<()> {
 /// S2 S15 S17: while KMS is unreachable, a node with its disk still starts. A node without one waits and names the KMS
 /// key, and restores every write once KMS is back.
 #[test]
-fn kms_is_missed_only_without_a_disk() -> Result<()> {
+fn kms_outage_blocks_only_a_restore() -> Result<()> {
     let scratch = Scratch::new("kms-server")?;
     let kms = S3Server::moto(&scratch)?;
     let line = Proxy::start(kms.address(), None)?;

@@ -14,7 +14,7 @@ fn member<'a>(status: &'a Value, address: &str) -> Result<&'a str> {
 /// S6, S21: a hold reaches every node and survives a restart of all of them. It blocks the removal of a dead member,
 /// but not etcd restarts or backups. After the release, the member is removed.
 #[test]
-fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Result<()> {
+fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
     let mut cluster = Cluster::new("hold", EtcdVersion::V3_6, 3)?;
     let flags = ["--health-check-timeout", "2s", "--snapshot-interval", "1s"];
     (0..3).try_for_each(|n| cluster.start_with(n, &flags))?;
@@ -68,7 +68,7 @@ fn a_hold_stops_what_is_automatic_on_every_node_and_outlasts_a_restart() -> Resu
 /// S4, S21: an operator may remove a member if neither gossip nor etcd sees it alive, and the cluster keeps quorum. The
 /// default is a dry run, and the decision log records the request.
 #[test]
-fn a_member_is_removed_on_an_operators_word() -> Result<()> {
+fn operator_can_remove_only_a_dead_member() -> Result<()> {
     let mut cluster = Cluster::new("remove", EtcdVersion::V3_4, 3)?;
     cluster.serve()?;
     let leader = cluster.leader()?;
@@ -106,7 +106,7 @@ fn a_member_is_removed_on_an_operators_word() -> Result<()> {
 
 /// T8: `e2d step-down` transfers leadership, and does nothing on a follower.
 #[test]
-fn leadership_is_handed_over_on_order() -> Result<()> {
+fn step_down_transfers_leadership() -> Result<()> {
     let mut cluster = Cluster::new("step-down", EtcdVersion::V3_6, 3)?;
     cluster.serve()?;
     let leader = cluster.leader()?;
@@ -126,7 +126,7 @@ fn leadership_is_handed_over_on_order() -> Result<()> {
 /// S4 S21: `e2d defrag` defragments every member, the leader last and after a leadership transfer. Any node accepts the
 /// request, but it is refused while a member is down.
 #[test]
-fn members_are_defragmented_on_order() -> Result<()> {
+fn defrag_covers_every_member_and_needs_all_up() -> Result<()> {
     let mut cluster = Cluster::new("defrag", EtcdVersion::V3_6, 3)?;
     cluster.serve()?;
     let leader = cluster.leader()?;
@@ -147,7 +147,7 @@ fn members_are_defragmented_on_order() -> Result<()> {
 
 /// `e2d env` lists the endpoints of all three members on any node, even if a member or the local daemon is down.
 #[test]
-fn env_names_every_member() -> Result<()> {
+fn env_lists_every_member() -> Result<()> {
     let mut cluster = Cluster::new("env", EtcdVersion::V3_6, 3)?;
     cluster.serve()?;
     let named = |cluster: &Cluster, n: usize| -> Result<()> {
@@ -183,7 +183,7 @@ fn env_names_every_member() -> Result<()> {
 
 /// A single node refuses to remove itself, and has no member to transfer leadership to.
 #[test]
-fn a_single_node_refuses_what_would_end_it() -> Result<()> {
+fn single_node_refuses_removal_and_step_down() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("alone", version, 1)?;
         cluster.serve()?;

@@ -27,7 +27,7 @@ fn doomed(path: &Utf8Path) -> Result<()> {
 
 /// A failed version check may be transient, so the exit code makes systemd restart the service.
 #[test]
-fn what_may_pass_ends_with_try_again() -> Result<()> {
+fn failed_version_check_exits_with_a_retryable_code() -> Result<()> {
     let mut cluster = Cluster::new("busy", EtcdVersion::V3_6, 1)?;
     let programs = cluster.own_programs()?;
     doomed(&programs.join("etcd"))?;
@@ -41,7 +41,7 @@ fn what_may_pass_ends_with_try_again() -> Result<()> {
 /// S22: `--etcd-arg` is validated against etcd before anything is created or claimed. A rejected argument exits with
 /// code 78, which is not retried.
 #[test]
-fn an_argument_that_etcd_does_not_take_is_named_at_the_start() -> Result<()> {
+fn invalid_etcd_arg_is_reported_at_startup() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("arguments", version, 1)?;
         for (argument, said) in [("max-txn-opps=5", "max-txn-opps"), ("max-txn-ops=five", "\"five\"")] {
@@ -62,7 +62,7 @@ fn an_argument_that_etcd_does_not_take_is_named_at_the_start() -> Result<()> {
 
 /// If checking `etcdutl` fails at startup, it is checked again when a restore needs it.
 #[test]
-fn a_tool_that_was_busy_restores_later() -> Result<()> {
+fn restore_tool_is_rechecked_when_needed() -> Result<()> {
     let mut cluster = Cluster::new("tool", EtcdVersion::V3_6, 1)?;
     let programs = cluster.own_programs()?;
     cluster.replace("etcd", EtcdVersion::V3_6)?;
@@ -87,7 +87,7 @@ fn a_tool_that_was_busy_restores_later() -> Result<()> {
 
 /// S21 S22: without `etcdutl`, a node serves and takes backups, and reports from startup that it cannot restore them.
 #[test]
-fn a_tool_that_is_missing_is_said_before_it_is_needed() -> Result<()> {
+fn missing_restore_tool_is_reported_before_it_is_needed() -> Result<()> {
     let mut cluster = Cluster::new("no_tool", EtcdVersion::V3_6, 1)?;
     cluster.own_programs()?;
     cluster.replace("etcd", EtcdVersion::V3_6)?;
@@ -103,7 +103,7 @@ fn a_tool_that_is_missing_is_said_before_it_is_needed() -> Result<()> {
 /// S1 S13 S19: a slow restore does not block a graceful stop. `etcdutl` is killed, its input is removed, and the next
 /// start restores again. The restored etcd serves no client until its epoch is live, which requires the backup store.
 #[test]
-fn a_restore_is_broken_off_by_a_stop() -> Result<()> {
+fn stop_cancels_a_running_restore() -> Result<()> {
     let mut cluster = Cluster::new("broken_off", EtcdVersion::V3_6, 1)?;
     let programs = cluster.own_programs()?;
     ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.replace(name, EtcdVersion::V3_6))?;
@@ -155,7 +155,7 @@ fn a_restore_is_broken_off_by_a_stop() -> Result<()> {
 /// An etcd that exits immediately may have its exit observed before its start. It is restarted with backoff, its exit
 /// code is reported, and it is never shown as running.
 #[test]
-fn an_etcd_that_ends_at_once_is_tried_again() -> Result<()> {
+fn etcd_that_exits_immediately_is_restarted() -> Result<()> {
     let mut cluster = Cluster::new("at_once", EtcdVersion::V3_6, 1)?;
     let programs = cluster.own_programs()?;
     ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.replace(name, EtcdVersion::V3_6))?;
@@ -186,7 +186,7 @@ fn an_etcd_that_ends_at_once_is_tried_again() -> Result<()> {
 
 /// systemd gets `READY=1` when the node serves, and periodic watchdog pings.
 #[test]
-fn systemd_is_told() -> Result<()> {
+fn systemd_gets_readiness_and_watchdog_notifications() -> Result<()> {
     let mut cluster = Cluster::new("notify", EtcdVersion::V3_6, 1)?;
     let folder = cluster.own_programs()?;
     ["etcd", "etcdctl", "etcdutl"].iter().try_for_each(|name| cluster.replace(name, EtcdVersion::V3_6))?;
@@ -215,7 +215,7 @@ fn systemd_is_told() -> Result<()> {
 /// S22: an etcd binary that is upgraded while e2d runs is started with the new version's flags. When it exits, its data
 /// is not mistaken for that of a newer etcd.
 #[test]
-fn an_upgraded_etcd_goes_on() -> Result<()> {
+fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
     let mut cluster = Cluster::new("upgraded", EtcdVersion::V3_5, 1)?;
     cluster.own_programs()?;
     ["etcd", "etcdutl"].iter().try_for_each(|name| cluster.replace(name, EtcdVersion::V3_5))?;
@@ -258,7 +258,7 @@ fn an_upgraded_etcd_goes_on() -> Result<()> {
 /// S4 S21: a running etcd is adopted without a restart. Flags that have changed are reported by name, and take effect
 /// at its next start.
 #[test]
-fn an_adopted_etcd_says_what_it_lacks() -> Result<()> {
+fn adopted_etcd_reports_its_changed_flags() -> Result<()> {
     let mut cluster = Cluster::new("former", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     let pid = cluster.etcd_pid(0);

@@ -16,7 +16,7 @@ const ON_ITS_WAY: Duration = Duration::from_secs(65);
 
 /// S2 S3: a slow snapshot download does not time out.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_restore_may_take_longer_than_a_minute() -> Result<()> {
+async fn restore_may_take_longer_than_a_minute() -> Result<()> {
     let mut cluster = Cluster::new("slow", EtcdVersion::V3_6, 1)?;
     let line = cluster.keep_backups_in_a_bucket()?;
     cluster.serve()?;
@@ -58,7 +58,7 @@ async fn a_restore_may_take_longer_than_a_minute() -> Result<()> {
 /// S9 S21: the cluster is restored to an earlier revision, after a dry run. It can then be restored to the later
 /// revision, because the old epoch's backups are kept.
 #[test]
-fn a_cluster_goes_back_to_a_revision_and_forth() -> Result<()> {
+fn cluster_is_restored_to_an_earlier_revision_and_back() -> Result<()> {
     let mut cluster = Cluster::new("revision", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     cluster.until(0, "a verified archive", |status| status["store"]["verified"] == 1)?;
@@ -82,7 +82,7 @@ fn a_cluster_goes_back_to_a_revision_and_forth() -> Result<()> {
 }
 
 #[test]
-fn a_copy_loses_nothing_and_says_how_to_run_it() -> Result<()> {
+fn restore_into_makes_a_copy_that_e2d_can_run() -> Result<()> {
     let mut cluster = Cluster::new("copy", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     cluster.backed_up(0, 1)?;

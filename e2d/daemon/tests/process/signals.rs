@@ -14,7 +14,7 @@ fn again(cluster: &Cluster) -> Result<usize> {
 
 /// S4: SIGUSR2 re-executes the installed e2d binary in the same process, and etcd keeps running.
 #[test]
-fn a_reload_leaves_etcd_alone() -> Result<()> {
+fn reexec_keeps_etcd_running() -> Result<()> {
     let mut cluster = Cluster::new("reload", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     let pid = cluster.etcd_pid(0);
@@ -34,7 +34,7 @@ fn a_reload_leaves_etcd_alone() -> Result<()> {
 
 /// S21: if the daemon hangs, `e2d status` falls back to the disk and the backup store.
 #[test]
-fn a_daemon_that_hangs_is_looked_past() -> Result<()> {
+fn status_falls_back_to_the_disk_if_the_daemon_hangs() -> Result<()> {
     let mut cluster = Cluster::new("hangs", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     cluster.signal(0, Signal::STOP)?;
@@ -51,7 +51,7 @@ fn a_daemon_that_hangs_is_looked_past() -> Result<()> {
 
 /// S13: a SIGTERM that arrives together with SIGUSR2 stops e2d and its etcd, and is not lost in a re-exec.
 #[test]
-fn a_stop_is_not_lost_around_a_reload() -> Result<()> {
+fn stop_takes_precedence_over_a_simultaneous_reexec() -> Result<()> {
     let mut cluster = Cluster::new("stop", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     // Freeze the process, so that both signals are delivered at the same time.
@@ -65,7 +65,7 @@ fn a_stop_is_not_lost_around_a_reload() -> Result<()> {
 
 /// S13: a SIGTERM that arrives at any point during a re-exec is not lost.
 #[test]
-fn a_stop_is_not_lost_within_a_reload() -> Result<()> {
+fn stop_during_a_reexec_is_not_lost() -> Result<()> {
     let mut cluster = Cluster::new("within", EtcdVersion::V3_6, 1)?;
     for milliseconds in [0, 1, 2, 3, 4, 6, 8, 12] {
         cluster.serve()?;

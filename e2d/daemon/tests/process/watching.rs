@@ -29,7 +29,7 @@ impl Drop for Watcher {
 /// S21: `--watch` prints each change, including across a restart of the daemon, and writes no escape sequences to a
 /// file. It exits when its reader closes the pipe.
 #[test]
-fn who_watches_sees_each_change() -> Result<()> {
+fn watch_prints_each_change_and_exits_on_a_closed_pipe() -> Result<()> {
     let mut cluster = Cluster::new("watch", EtcdVersion::V3_6, 1)?;
     cluster.serve()?;
     let refused = cluster.refuses(0, 2, &["members", "--watch", "remove", "1"])?;

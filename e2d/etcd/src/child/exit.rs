@@ -242,7 +242,7 @@ mod tests {
 
     /// Uses log lines from etcd 3.4.23, 3.5.35, 3.6.16 and 3.7.3.
     #[test]
-    fn each_death_is_known_by_its_last_words() {
+    fn exit_cause_is_classified_from_the_last_log_lines() {
         let fatal = |error: &str| format!(r#"{{"level":"fatal","ts":"t","msg":"discovery failed","error":"{error}"}}"#);
         let panic = |error: &str| {
             format!(
@@ -278,7 +278,7 @@ mod tests {
     }
 
     #[test]
-    fn a_removed_member_is_known_whatever_its_code() {
+    fn removed_member_is_detected_with_any_exit_status() {
         let log = "{\"level\":\"warn\",\"msg\":\"server error\",\"error\":\"the member has been permanently removed from the cluster\"}\n\
                    {\"level\":\"fatal\",\"msg\":\"listener failed\",\"error\":\"etcdserver: server stopped\"}";
         for status in [Some(Status::Code(0)), Some(Status::Code(1)), Some(Status::Signal(15)), None] {
@@ -287,7 +287,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ordered_end_is_told_from_a_kill() {
+    fn graceful_shutdown_is_distinguished_from_a_kill() {
         let asked = r#"{"level":"info","msg":"received signal; shutting down","signal":"terminated"}
 {"level":"error","msg":"setting up serving from embedded etcd failed.","error":"http: Server closed"}"#;
         assert_eq!(cause(Some(Status::Signal(15)), asked), Cause::Stopped);
@@ -300,7 +300,7 @@ mod tests {
     }
 
     #[test]
-    fn trouble_long_survived_is_not_the_cause() {
+    fn earlier_non_fatal_errors_are_not_the_exit_cause() {
         let log = r#"{"level":"error","msg":"rejected connection","error":"tls: bad certificate"}
 {"level":"warn","msg":"prober detected","error":"no space left on device"}"#;
         assert_eq!(cause(Some(Status::Signal(9)), log), Cause::Killed);
@@ -308,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn the_error_is_the_cause_and_not_the_last_line() {
+    fn reported_error_is_the_cause_rather_than_the_last_line() {
         let serving = r#"{"level":"info","msg":"serving client traffic insecurely"}"#;
         let rejected = r#"{"level":"warn","msg":"rejected connection","error":"EOF"}"#;
         let flags = r#"{"level":"warn","msg":"failed to verify flags","error":"bad URL"}"#;
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_disk_may_have_had_no_room_for_the_last_words() {
+    fn unexplained_exit_on_a_full_disk_is_classified_as_disk_full() {
         let silent = || classify(Some(Status::Code(1)), "");
         assert_eq!(silent().on_a_disk_with(1 << 20).cause, Cause::DiskFull);
         assert_eq!(silent().on_a_disk_with(1 << 30).cause, Cause::Other);
@@ -340,7 +340,7 @@ mod tests {
     }
 
     #[test]
-    fn nothing_of_the_store_is_repeated() {
+    fn exit_lines_omit_keys_and_values_and_are_truncated() {
         let log = r#"{"level":"warn","msg":"apply request took too long","request":"key:\"/secret\" value:\"hunter2\""}
 {"level":"warn","msg":"cut {"#;
         let exit = classify(Some(Status::Code(1)), log);
@@ -351,7 +351,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn any_log_is_bounded(log in ".{0,2000}") {
+        fn exit_lines_are_bounded_for_any_log(log in ".{0,2000}") {
             let exit = classify(None, &log);
             assert!(exit.lines.len() <= MOST_LINES);
             assert!(exit.lines.iter().all(|line| line.chars().count() <= LONGEST_LINE));

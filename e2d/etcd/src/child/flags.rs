@@ -39,7 +39,7 @@ mod tests {
     }
 
     #[test]
-    fn what_differs_is_named() {
+    fn differences_ignore_bootstrap_flags() {
         let running = args("--name=a --initial-cluster=a=http://1 --quota-backend-bytes=1 --max-txn-ops=9");
         let wanted = args("--name=a --initial-cluster=a=http://2 --quota-backend-bytes=2 --pre-vote=true");
         assert_eq!(differences(&running, &wanted), ["max-txn-ops", "pre-vote", "quota-backend-bytes"]);
@@ -47,7 +47,7 @@ mod tests {
     }
 
     #[test]
-    fn arguments_are_those_of_the_process_or_none() {
+    fn arguments_are_returned_only_if_their_digest_matches() {
         let own: Vec<String> = std::env::args().skip(1).collect();
         let pid = std::process::id().cast_signed();
         assert_eq!(of(pid, process::digest(&own)), Some(own));

@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_reads_its_own_lines_alone() {
+    fn tail_excludes_earlier_runs() {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         let (first, second) = (RunId::fixed(1), RunId::fixed(2));
@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn the_log_is_emptied_under_its_writer_and_stays_one_story() {
+    fn tail_spans_a_rotation_while_the_writer_appends() {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         let run = RunId::fixed(3);
@@ -131,7 +131,7 @@ mod tests {
 
     /// Rotation is skipped without enough free space, and a failed copy is removed.
     #[test]
-    fn a_copy_that_has_no_room_is_not_left_behind() {
+    fn skipped_or_failed_rotation_leaves_no_partial_copy() {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         std::fs::write(current(home), vec![b'x'; 100]).unwrap();
@@ -144,7 +144,7 @@ mod tests {
 
     /// When a run's marker is beyond the tail, the rotated log of an earlier run must not be attributed to it.
     #[test]
-    fn what_was_set_aside_speaks_for_its_own_run_alone() {
+    fn tail_excludes_the_rotated_log_of_an_earlier_run() {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         let (first, second) = (RunId::fixed(5), RunId::fixed(6));
@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn a_long_log_costs_no_more_than_its_end() {
+    fn tail_of_a_long_log_is_bounded() {
         let dir = tempfile::tempdir().unwrap();
         let home = Utf8Path::from_path(dir.path()).unwrap();
         let run = RunId::fixed(4);

@@ -178,7 +178,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_with_parentheses_and_spaces_does_not_shift_the_fields() {
+    fn start_time_is_parsed_despite_parentheses_in_the_name() {
         let fields: Vec<String> = (3..=52).map(|n| n.to_string()).collect();
         let stat = format!("7 (a ) b) (c) {}", fields.join(" "));
         assert_eq!(parse_start_time(&stat), Some(22));
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_process_is_itself_and_nobody_else() {
+    fn identity_requires_matching_pid_start_time_and_boot_id() {
         let own = Identity::of(std::process::id().cast_signed()).unwrap();
         assert!(own.reopen().unwrap().is_some());
         assert!(Identity { start: own.start + 1, ..own }.reopen().unwrap().is_none(), "the number went to another");
@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_held_lock_is_a_user() {
+    fn locked_database_counts_as_in_use() {
         let dir = tempfile::tempdir().unwrap();
         let data_dir = Utf8Path::from_path(dir.path()).unwrap();
         assert_eq!(user_of(data_dir).unwrap(), None);

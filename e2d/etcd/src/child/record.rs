@@ -148,7 +148,7 @@ mod tests {
     const GOLDEN: &str = r#"{"format":1,"run":"00000000000000000000000000000007","process":{"pid":12,"start":34,"boot":"00000000000000000000000000000038"},"args":"e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855","program":"/usr/bin/etcd","version":"3.5.35","gate":"gated"}"#;
 
     #[test]
-    fn format_1_is_read_for_ever() {
+    fn format_1_matches_the_golden_file() {
         let record = Record::parse(GOLDEN.as_bytes()).unwrap();
         assert_eq!((record.run, record.gate), (RunId(7), Gate::Gated));
         assert_eq!(record.identity.unwrap().pid(), 12);
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_format_or_a_broken_record_is_an_error() {
+    fn newer_or_corrupt_state_file_fails_to_parse_and_is_ignored() {
         assert!(
             Record::parse(GOLDEN.replace(":1,\"run", ":2,\"run").as_bytes())
                 .unwrap_err()

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn the_message_decides_and_not_the_code() {
+    fn errors_are_classified_by_message_rather_than_grpc_code() {
         for code in [Code::Unknown, Code::FailedPrecondition] {
             let message = "etcdserver: re-configuration failed due to not enough started members";
             assert_eq!(error(true, code, message).kind, Kind::NotEnoughStarted);
@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn doubt_is_said_and_only_where_there_is_some() {
+    fn effect_is_unknown_only_for_ambiguous_write_failures() {
         let doubtful = |message| error(true, Code::Unavailable, message).effect == Effect::Unknown;
         for message in ["", "etcdserver: request timed out", "etcdserver: leader changed", "etcdserver: server stopped"]
         {
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_names_the_call_and_is_bounded() {
+    fn error_message_names_the_call_and_is_truncated() {
         let said = error(true, Code::Unknown, &"x".repeat(10_000)).to_string();
         assert!(said.starts_with("add learner at /run/etcd: failed (xxx"), "{said}");
         assert!(said.len() < 300);

@@ -122,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_folder_lies_in_the_mount_above_it() {
+    fn directory_resolves_to_its_enclosing_mount() {
         for (folder, source) in [
             ("/srv", "/dev/vda"),
             ("/var/lib/etcd", "/dev/nvme1n1p3"),
@@ -140,7 +140,7 @@ mod tests {
 
     /// Works without the device node or its symbolic links.
     #[test]
-    fn a_device_is_known_by_its_names() {
+    fn device_matches_by_number_kernel_name_or_udev_link() {
         let dir = tempfile::tempdir().unwrap();
         let root = Utf8Path::from_path(dir.path()).unwrap();
         let names = Names { kernel: root.join("block"), links: root.join("data") };

@@ -40,10 +40,7 @@ pub struct Aside {
 pub enum QuarantineError {
     /// A process is using the data. Nothing was changed.
     #[error("cannot quarantine {data_dir}: in use by {user}")]
-    InUse {
-        data_dir: Utf8PathBuf,
-        user: User,
-    },
+    InUse { data_dir: Utf8PathBuf, user: User },
     /// A file operation failed. Earlier moves and deletions are not rolled back, and the rest is untouched.
     #[error("cannot {what} {path}")]
     Io {
@@ -194,7 +191,7 @@ mod tests {
     const DAY: Duration = Duration::from_hours(24);
 
     #[test]
-    fn data_is_moved_whole_and_numbered_on() {
+    fn data_is_moved_to_sequentially_numbered_directories() {
         let fixture = Fixture::new();
         assert_eq!(put_aside(&fixture.data, None, "x").unwrap(), None, "there is nothing");
         fixture.fill("first");
@@ -208,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn a_log_elsewhere_stays_on_its_disk_and_out_of_etcds_way() {
+    fn separate_wal_is_quarantined_next_to_the_wal_directory() {
         let fixture = Fixture::new();
         fixture.fill("db");
         std::fs::create_dir_all(&fixture.wal).unwrap();
@@ -233,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_move_is_finished_by_the_next() {
+    fn retry_completes_an_interrupted_quarantine() {
         let fixture = Fixture::new();
         fixture.fill("db");
         std::fs::create_dir_all(&fixture.wal).unwrap();
@@ -250,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_go_first_and_the_newest_never() {
+    fn prune_deletes_oldest_first_and_keeps_the_newest() {
         let fixture = Fixture::new();
         for n in 0..4 {
             fixture.fill(&n.to_string());

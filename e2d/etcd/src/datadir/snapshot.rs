@@ -141,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_snapshot_yields_to_the_one_before() {
+    fn corrupt_snapshot_falls_back_to_the_previous_one() {
         let dir = tempfile::tempdir().unwrap();
         let path = Utf8Path::from_path(dir.path()).unwrap();
         assert_eq!(newest(&path.join("absent")).unwrap(), None);
@@ -159,7 +159,7 @@ mod tests {
 
     proptest::proptest! {
         #[test]
-        fn any_bytes_are_judged(bytes: Vec<u8>) {
+        fn arbitrary_bytes_never_panic_or_fail(bytes: Vec<u8>) {
             let dir = tempfile::tempdir().unwrap();
             let path = Utf8Path::from_path(dir.path()).unwrap().join("0000000000000001-0000000000000001.snap");
             std::fs::write(&path, bytes).unwrap();

@@ -199,12 +199,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_list_can_be_searched() {
+    fn managed_flags_are_sorted_for_binary_search() {
         assert!(OWNED.is_sorted());
     }
 
     #[test]
-    fn what_e2d_owns_cannot_be_given_under_any_name() {
+    fn managed_malformed_and_repeated_flags_are_rejected() {
         for owned in [
             "data-dir=/x",
             "--pre-vote=false",

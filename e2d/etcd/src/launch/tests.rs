@@ -74,7 +74,7 @@ CHECKS
 --log-level=info";
 
 #[test]
-fn golden_lists_of_each_version() {
+fn arguments_match_the_golden_list_for_each_version() {
     for (version, checks) in [
         ("3.4.23", "--experimental-initial-corrupt-check=true\n--experimental-corrupt-check-time=12h"),
         ("3.5.4", "--experimental-initial-corrupt-check=true\n--experimental-corrupt-check-time=12h"),
@@ -107,7 +107,7 @@ fn the_watch_progress_interval_can_be_overridden() {
 }
 
 #[test]
-fn data_is_compared_where_it_is_said() {
+fn initial_corrupt_check_follows_the_configuration() {
     for version in ["3.4.23", "3.5.35", "3.6.16", "3.7.3"] {
         for compares in [true, false] {
             let args = args(&Launch { compares, ..launch() }, version);
@@ -121,14 +121,14 @@ fn data_is_compared_where_it_is_said() {
 }
 
 #[test]
-fn a_closed_gate_is_e2ds_socket_alone_and_advertises_the_real_url() {
+fn gated_etcd_listens_only_on_the_socket_but_advertises_its_url() {
     let gated = args(&Launch { gate: Gate::Gated, ..launch() }, "3.4.23");
     assert!(gated.contains(&"--listen-client-urls=unix://etcd-client:0".to_owned()));
     assert!(gated.contains(&"--advertise-client-urls=https://10.0.0.1:2379".to_owned()));
 }
 
 #[test]
-fn who_joins_or_goes_on_never_founds() {
+fn join_and_resume_never_bootstrap_a_cluster() {
     let resumed = args(&Launch { start: Start::Resume, ..launch() }, "3.5.35");
     assert!(resumed.contains(&"--initial-cluster-state=existing".to_owned()));
     assert!(resumed.contains(&"--initial-cluster=n1=https://10.0.0.1:2380".to_owned()));
@@ -141,7 +141,7 @@ fn who_joins_or_goes_on_never_founds() {
 }
 
 #[test]
-fn what_is_configured_is_passed() {
+fn configured_options_become_flags() {
     let mut wanted = launch();
     wanted.wal_dir = Some("/wal".into());
     wanted.metrics = urls(&["http://127.0.0.1:2381"]);
@@ -179,7 +179,7 @@ fn what_is_configured_is_passed() {
 }
 
 #[test]
-fn no_version_gets_a_flag_it_does_not_know() {
+fn flags_unsupported_by_the_version_are_rejected() {
     let with = |extra: &str, version: &str| {
         Launch { extra: Extra::parse([extra]).unwrap(), ..launch() }.args(version.parse().unwrap())
     };
@@ -193,7 +193,7 @@ fn no_version_gets_a_flag_it_does_not_know() {
 }
 
 #[test]
-fn what_etcd_would_refuse_is_refused_before() {
+fn invalid_configuration_is_rejected_before_starting_etcd() {
     let refused = |change: fn(&mut Launch)| {
         let mut wrong = launch();
         change(&mut wrong);

@@ -86,7 +86,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_scheme_host_and_port_are_a_url() {
+    fn url_accepts_only_scheme_host_and_port() {
         for good in ["http://127.0.0.1:2380", "https://etcd-1.example.com:2379", "http://[fd00::1]:2380"] {
             assert_eq!(good.parse::<Url>().unwrap().to_string(), good);
         }

@@ -178,7 +178,7 @@ async fn predecessor(data_dir: &str) {
 
 /// S19: the restore tool dies with e2d, so no orphan keeps writing a copy of the database.
 #[tokio::test]
-async fn a_tool_ends_with_its_e2d() {
+async fn restore_tool_is_killed_when_e2d_exits() {
     // This test is also the entry point of its subprocess.
     if let Ok(data_dir) = std::env::var(DATA_DIR) {
         return predecessor(&data_dir).await;
@@ -191,7 +191,7 @@ async fn a_tool_ends_with_its_e2d() {
     let written = std::process::Command::new("sh").args(["-c", &tool, beside.join("etcdutl").as_str()]).status();
     assert!(written.unwrap().success());
     let run = tokio::process::Command::new(std::env::current_exe().unwrap())
-        .args(["--exact", "restores::a_tool_ends_with_its_e2d"])
+        .args(["--exact", "restores::restore_tool_is_killed_when_e2d_exits"])
         .env(DATA_DIR, beside.join("data"))
         .stdout(std::process::Stdio::null())
         .stderr(std::process::Stdio::null())

@@ -54,7 +54,7 @@ async fn a_copy_serves_what_was_never_agreed_on(parts: Parts) {
 
 /// An etcd that cannot start returns its error instead of blocking.
 #[tokio::test]
-async fn a_copy_that_is_no_database_ends_in_an_error() {
+async fn start_on_a_corrupt_database_returns_the_etcd_error() {
     let parts = Parts::of(e2d_etcd::version::Minor::V3_6).await;
     let dir = tempfile::tempdir().unwrap();
     let home = Utf8Path::from_path(dir.path()).unwrap();

@@ -31,7 +31,7 @@ fn give(to: &mut Engine, from: &mut Engine, payload: &[u8]) -> Output {
 }
 
 #[test]
-fn an_unusable_setting_is_named() {
+fn invalid_settings_are_rejected_with_a_specific_error() {
     let new = |settings| Engine::new(settings, Moment(0), 1).err().map(|error| error.to_string());
     assert_eq!(new(Settings { boot: BootId(0), ..settings(1) }).unwrap(), "boot ID 0 is reserved");
     for addr in ["0.0.0.0:7980", "10.0.0.1:0", "[::]:7980", "224.0.0.1:7980"] {
@@ -42,7 +42,7 @@ fn an_unusable_setting_is_named() {
 }
 
 #[test]
-fn an_unknown_kind_is_counted_and_harms_nothing() {
+fn unknown_message_kind_is_counted_and_ignored() {
     let (mut a, mut b) = pair();
     let output = give(&mut a, &mut b, &[200, 1, 2, 3]);
     assert_eq!((output.sends.len(), output.events.len()), (0, 0));
@@ -51,7 +51,7 @@ fn an_unknown_kind_is_counted_and_harms_nothing() {
 }
 
 #[test]
-fn only_a_hello_may_be_bound_to_nobody() {
+fn only_a_hello_may_omit_the_receiver_boot_id() {
     let (mut a, mut b) = pair();
     let question = Exchange { id: 1, body: Blob(b"?") };
     for message in [Message::Question(question), Message::Digest(Digest { items: 1, live: 1 })] {
@@ -65,7 +65,7 @@ fn only_a_hello_may_be_bound_to_nobody() {
 }
 
 #[test]
-fn members_without_number_do_not_fill_the_table() {
+fn member_table_is_bounded() {
     let (mut a, mut b) = pair();
     for block in 0..60u32 {
         let members = (0..200).map(|n| {
@@ -80,7 +80,7 @@ fn members_without_number_do_not_fill_the_table() {
 }
 
 #[test]
-fn asking_for_everything_costs_a_bounded_answer() {
+fn response_to_a_huge_pull_is_bounded() {
     let (mut a, mut b) = pair();
     for topic in 0..8 {
         a.handle(Moment(1_000_001), Input::Publish { topic, body: vec![0; MAX_ITEM_BYTES].into() });
@@ -93,7 +93,7 @@ fn asking_for_everything_costs_a_bounded_answer() {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
     #[test]
-    fn no_payload_of_a_peer_makes_the_engine_panic(
+    fn arbitrary_payloads_never_panic(
         payloads in prop::collection::vec((0u8..14, prop::collection::vec(any::<u8>(), 0..200)), 1..8),
     ) {
         let (mut a, mut b) = pair();
@@ -105,7 +105,7 @@ proptest! {
     }
 
     #[test]
-    fn no_mutation_of_a_swim_packet_makes_the_engine_panic(
+    fn mutated_swim_packets_never_panic(
         flips in prop::collection::vec((any::<prop::sample::Index>(), any::<u8>()), 1..6),
         kind in 0u32..11,
         members in 0u16..4,
@@ -129,7 +129,7 @@ proptest! {
     }
 
     #[test]
-    fn no_heads_make_the_engine_panic(mask in any::<u64>(), heads in prop::collection::vec(any::<(u64, u8, u32, u64, u64)>(), 0..50)) {
+    fn arbitrary_item_heads_never_panic(mask in any::<u64>(), heads in prop::collection::vec(any::<(u64, u8, u32, u64, u64)>(), 0..50)) {
         let (mut a, mut b) = pair();
         let head = |(origin, topic, bump, boot, counter): (u64, u8, u32, u64, u64)| crate::items::Head {
             origin: NodeId(origin % 4),

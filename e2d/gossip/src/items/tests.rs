@@ -55,7 +55,7 @@ fn model(history: &[Head]) -> Vec<Head> {
 
 proptest! {
     #[test]
-    fn whatever_the_order_the_last_words_count(history in history(), order in any::<prop::sample::Index>(), seed in any::<u64>()) {
+    fn store_converges_in_any_delivery_order(history in history(), order in any::<prop::sample::Index>(), seed in any::<u64>()) {
         let mut shuffled = history.clone();
         for at in (1..shuffled.len()).rev() {
             shuffled.swap(at, (seed.rotate_left(at as u32) ^ order.index(97) as u64) as usize % (at + 1));
@@ -84,7 +84,7 @@ proptest! {
     /// Reported counters increase within a process, and another process is reported only if it outranks the previous
     /// one.
     #[test]
-    fn nobody_is_told_late_news(history in history(), picks in prop::collection::vec(any::<prop::sample::Index>(), 0..60)) {
+    fn stale_items_are_never_reported(history in history(), picks in prop::collection::vec(any::<prop::sample::Index>(), 0..60)) {
         let mut items = Items::default();
         let mut ranks: BTreeMap<BootId, u32> = BTreeMap::new();
         let mut told: BTreeMap<Key, (BootId, u64)> = BTreeMap::new();
@@ -104,7 +104,7 @@ proptest! {
     }
 
     #[test]
-    fn sums_differ_where_heads_do(history in history(), other in history()) {
+    fn bucket_hashes_differ_exactly_when_heads_differ(history in history(), other in history()) {
         let of = |words: &[Head]| {
             let mut sums = Sums::default();
             for head in model(words) {
@@ -120,7 +120,7 @@ proptest! {
 }
 
 #[test]
-fn a_new_process_ends_the_words_of_the_old_one() {
+fn new_process_drops_the_items_of_the_old_one() {
     let mut items = Items::default();
     assert_eq!(hear(&mut items, head(1, 0, 0, 50, 7)), taken(None));
     assert_eq!(hear(&mut items, head(1, 1, 0, 50, 8)), taken(None));
@@ -132,7 +132,7 @@ fn a_new_process_ends_the_words_of_the_old_one() {
 }
 
 #[test]
-fn membership_ends_the_words_of_the_old_process_before_the_new_one_speaks() {
+fn membership_change_drops_old_items_before_the_new_process_publishes() {
     let mut items = Items::default();
     hear(&mut items, head(1, 0, 3, 50, 7));
     assert_eq!(items.crown(NodeId(1), 2, BootId(60)), None, "a lower bump is an older process");
@@ -143,7 +143,7 @@ fn membership_ends_the_words_of_the_old_process_before_the_new_one_speaks() {
 }
 
 #[test]
-fn hearsay_is_confirmed_once() {
+fn relayed_item_is_reported_once_more_when_its_origin_confirms_it() {
     let mut items = Items::default();
     let word = head(1, 0, 0, 50, 7);
     let hear = |items: &mut Items, direct| items.hear(word, b"word", direct, Duration::ZERO, NOW);
@@ -157,7 +157,7 @@ fn hearsay_is_confirmed_once() {
 }
 
 #[test]
-fn the_age_of_the_gone_travels_with_their_words() {
+fn items_of_a_dead_node_expire_by_the_age_sent_with_them() {
     let mut items = Items::default();
     let told = |items: &mut Items, origin, secs| {
         items.hear(head(origin, 0, 0, 1, 1), b"", false, Duration::from_secs(secs), Moment(0))

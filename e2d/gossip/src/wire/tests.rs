@@ -45,7 +45,7 @@ fn messages() -> Vec<(Message<'static>, &'static str)> {
 }
 
 #[test]
-fn the_bytes_of_version_1_never_change() {
+fn messages_match_the_version_1_golden_bytes() {
     let (messages, golden): (Vec<_>, Vec<_>) = messages().into_iter().unzip();
     assert_eq!(messages.iter().map(|message| hex::encode(message.encode())).collect::<Vec<_>>(), golden);
     for message in messages {
@@ -55,7 +55,7 @@ fn the_bytes_of_version_1_never_change() {
 
 /// foca's encoding is part of the wire format, so it must stay stable too.
 #[test]
-fn the_bytes_of_swim_never_change() {
+fn swim_header_matches_the_golden_bytes() {
     let header = foca::Header {
         src: identity(),
         src_incarnation: 1,
@@ -67,7 +67,7 @@ fn the_bytes_of_swim_never_change() {
 }
 
 #[test]
-fn a_sealed_packet_of_version_1_never_changes() {
+fn encrypted_packet_matches_the_version_1_golden_bytes() {
     let secret = crate::keys::MasterSecret::new(vec![1; 32].into()).unwrap();
     let ring = crate::keys::Keyring::new(&secret, None).unwrap();
     let mut sealer = Sealer::new(&ring, NodeId(0x0102), BootId(0x0304)).unwrap();
@@ -80,7 +80,7 @@ fn a_sealed_packet_of_version_1_never_changes() {
 }
 
 #[test]
-fn a_later_program_may_add_kinds_and_fields() {
+fn newer_releases_can_add_message_kinds_and_fields() {
     for (message, _) in messages().into_iter().filter(|(message, _)| !matches!(message, Message::Swim(_))) {
         let longer = [message.encode(), vec![1, 2, 3]].concat();
         assert_eq!(Message::decode(&longer), Ok(message));
@@ -93,7 +93,7 @@ fn a_later_program_may_add_kinds_and_fields() {
 
 proptest! {
     #[test]
-    fn no_bytes_make_the_decoder_panic(
+    fn arbitrary_bytes_never_panic_the_decoder(
         bytes in prop_oneof![prop::collection::vec(any::<u8>(), 0..60), prop::collection::vec(any::<u8>(), 0..2_000)],
         kind in 0u8..13,
     ) {
@@ -107,7 +107,7 @@ proptest! {
     }
 
     #[test]
-    fn no_mutation_of_a_message_makes_the_decoder_panic(
+    fn mutated_messages_never_panic_the_decoder(
         which in 0usize..11, at in any::<prop::sample::Index>(), byte in any::<u8>(), cut in any::<prop::sample::Index>(),
     ) {
         let mut bytes = messages()[which].0.encode();
@@ -120,7 +120,7 @@ proptest! {
     }
 
     #[test]
-    fn a_header_comes_back(key in any::<[u8; 4]>(), node in any::<u64>(), boot in any::<u64>(), to in any::<u64>(), counter in any::<u64>()) {
+    fn header_round_trips(key in any::<[u8; 4]>(), node in any::<u64>(), boot in any::<u64>(), to in any::<u64>(), counter in any::<u64>()) {
         let to = Some(BootId(to)).filter(|boot| boot.0 != 0);
         let header = Header { key, node: NodeId(node), boot: BootId(boot), to, counter };
         let bytes = [header.bytes().as_slice(), &[0; 17]].concat();

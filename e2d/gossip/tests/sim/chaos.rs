@@ -101,7 +101,7 @@ impl Chaos {
 }
 
 #[test]
-fn after_any_faults_all_are_together_and_agree() {
+fn membership_and_items_converge_after_random_faults() {
     for seed in 0..25 {
         let mut chaos = Chaos::new(seed);
         for _ in 0..40 {

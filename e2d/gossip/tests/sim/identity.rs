@@ -25,7 +25,7 @@ fn replaced(world: &World, viewer: u32, old: Peer, new: Peer) -> usize {
 }
 
 #[test]
-fn a_restarted_process_counts_at_once() {
+fn restarted_process_supersedes_the_old_one_immediately() {
     for seed in 0..20 {
         let mut world = three(seed);
         for _ in 0..5 {
@@ -42,7 +42,7 @@ fn a_restarted_process_counts_at_once() {
 }
 
 #[test]
-fn a_successor_on_the_same_address_counts_at_once() {
+fn replacement_at_the_same_address_is_recognized_immediately() {
     for seed in 0..20 {
         let mut world = three(seed);
         let old = world.engine(2).me();
@@ -56,7 +56,7 @@ fn a_successor_on_the_same_address_counts_at_once() {
 }
 
 #[test]
-fn a_restarted_process_that_knows_no_seeds_is_found_within_a_second() {
+fn restarted_process_without_seeds_is_found_within_a_second() {
     for seed in 0..20 {
         let mut world = three(seed);
         for n in ALL {
@@ -68,7 +68,7 @@ fn a_restarted_process_that_knows_no_seeds_is_found_within_a_second() {
 }
 
 #[test]
-fn a_process_that_died_long_ago_comes_back_at_once() {
+fn long_dead_node_rejoins_immediately() {
     let mut world = three(4);
     world.kill(2);
     world.run(SECOND * 700);
@@ -79,7 +79,7 @@ fn a_process_that_died_long_ago_comes_back_at_once() {
 /// The first peer to reply has no record of the old bump. The new process must still exceed the one that the second
 /// peer has.
 #[test]
-fn an_old_bump_that_only_some_remember_is_exceeded() {
+fn bump_known_to_only_some_peers_is_still_exceeded() {
     for seed in 0..20 {
         let mut world = three(seed);
         for _ in 0..4 {
@@ -101,7 +101,7 @@ fn an_old_bump_that_only_some_remember_is_exceeded() {
 }
 
 #[test]
-fn a_node_that_moves_is_no_clone() {
+fn node_that_changes_address_is_not_reported_as_a_clone() {
     let mut world = three(6);
     let old = world.engine(2).me();
     world.publish(2, 0, "here");
@@ -119,7 +119,7 @@ fn a_node_that_moves_is_no_clone() {
 }
 
 #[test]
-fn a_cloned_machine_is_told_to_everybody_and_does_not_escalate() {
+fn clone_is_reported_by_all_nodes_without_runaway_bumps() {
     for seed in 0..5 {
         let mut world = three(seed);
         world.start_as(3, 3, &ring(1, None), &ALL);
@@ -139,7 +139,7 @@ fn a_cloned_machine_is_told_to_everybody_and_does_not_escalate() {
 
 /// A process can replace another only by responding at its address. Merely advertising the address is not enough.
 #[test]
-fn a_process_that_advertises_the_address_of_another_harms_nobody() {
+fn advertising_another_nodes_address_does_not_displace_it() {
     let mut world = three(8);
     let real = world.engine(2).me();
     // The other nodes also have the impostor's real address as a seed, and it has theirs.

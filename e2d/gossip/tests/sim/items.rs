@@ -19,7 +19,7 @@ fn cluster(seed: u64, size: u32) -> World {
 }
 
 #[test]
-fn a_word_reaches_five_nodes_in_one_trip() {
+fn item_reaches_five_nodes_in_one_hop() {
     let mut world = cluster(1, 5);
     for word in ["one", "two", "three"] {
         world.publish(3, 1, word);
@@ -30,7 +30,7 @@ fn a_word_reaches_five_nodes_in_one_trip() {
 }
 
 #[test]
-fn a_lost_word_is_found_again_in_about_a_second() {
+fn anti_entropy_repairs_a_lost_item_in_about_a_second() {
     let samples: Vec<Duration> = (0..200)
         .map(|seed| {
             let mut world = cluster(seed, 3);
@@ -47,7 +47,7 @@ fn a_lost_word_is_found_again_in_about_a_second() {
 }
 
 #[test]
-fn a_newcomer_is_given_everything_however_long() {
+fn joining_node_receives_all_items_including_large_ones() {
     let mut world = cluster(2, 3);
     let long = "x".repeat(MAX_ITEM_BYTES);
     for n in 0..3 {
@@ -62,7 +62,7 @@ fn a_newcomer_is_given_everything_however_long() {
 }
 
 #[test]
-fn what_cannot_be_published_is_refused() {
+fn oversized_item_and_ninth_topic_are_refused() {
     let mut world = cluster(3, 1);
     world.give(0, Input::Publish { topic: 0, body: Bytes::from(vec![0; MAX_ITEM_BYTES + 1]) });
     for topic in 0..9 {
@@ -77,7 +77,7 @@ fn what_cannot_be_published_is_refused() {
 
 /// A restarted process must not appear to be in its old state until it first publishes.
 #[test]
-fn the_words_of_a_process_end_when_the_next_one_is_seen() {
+fn items_of_a_process_are_dropped_when_its_restart_is_seen() {
     let mut world = cluster(4, 3);
     world.publish(2, 0, "running");
     world.publish(2, 1, "fine");
@@ -98,7 +98,7 @@ fn the_words_of_a_process_end_when_the_next_one_is_seen() {
 }
 
 #[test]
-fn late_news_never_overrides_fresh_news() {
+fn stale_item_never_overrides_a_newer_one() {
     for seed in 0..20 {
         let mut world = cluster(seed, 4);
         world.publish(0, 0, "old");
@@ -126,7 +126,7 @@ fn late_news_never_overrides_fresh_news() {
 }
 
 #[test]
-fn the_words_of_the_dead_are_kept_for_ten_minutes_and_never_come_back() {
+fn items_of_a_dead_node_expire_permanently_after_ten_minutes() {
     let mut world = cluster(5, 3);
     world.publish(2, 0, "last words");
     world.run(SECOND);
@@ -147,7 +147,7 @@ fn the_words_of_the_dead_are_kept_for_ten_minutes_and_never_come_back() {
 }
 
 #[test]
-fn a_large_cluster_passes_words_on_instead_of_telling_everybody() {
+fn large_cluster_forwards_items_instead_of_broadcasting() {
     let size = 60;
     let mut world = World::new(6);
     for n in 0..size {

@@ -16,7 +16,7 @@ fn cluster(world: &mut World, size: u32) -> Vec<u32> {
 }
 
 #[test]
-fn three_nodes_find_one_another_within_300_ms_of_the_last_start() {
+fn three_nodes_converge_within_300_ms_of_the_last_start() {
     let shapes: [[&[u32]; 3]; 4] =
         [[&[1, 2], &[0, 2], &[0, 1]], [&[], &[0], &[0]], [&[1, 2], &[], &[]], [&[0, 1, 2], &[0, 1, 2], &[0, 1, 2]]];
     for seed in 0..40 {
@@ -34,7 +34,7 @@ fn three_nodes_find_one_another_within_300_ms_of_the_last_start() {
 }
 
 #[test]
-fn a_death_is_noticed_by_all_within_three_seconds_at_p95() {
+fn failure_is_detected_by_all_within_three_seconds_at_p95() {
     let samples: Vec<Duration> = (0..100)
         .map(|seed| {
             let mut world = World::new(seed);
@@ -49,7 +49,7 @@ fn a_death_is_noticed_by_all_within_three_seconds_at_p95() {
 }
 
 #[test]
-fn a_death_that_one_declares_is_known_to_all_at_once() {
+fn failure_detected_by_one_node_reaches_all_immediately() {
     for seed in 0..10 {
         let mut world = World::new(seed);
         cluster(&mut world, 5);
@@ -63,7 +63,7 @@ fn a_death_that_one_declares_is_known_to_all_at_once() {
 }
 
 #[test]
-fn the_living_are_not_held_dead_at_ten_percent_loss() {
+fn live_nodes_are_not_marked_down_at_ten_percent_loss() {
     let mut suspected = 0;
     for seed in 0..8 {
         let mut world = World::new(seed);
@@ -79,7 +79,7 @@ fn the_living_are_not_held_dead_at_ten_percent_loss() {
 }
 
 #[test]
-fn a_frozen_node_rejoins_by_itself_and_accuses_nobody() {
+fn frozen_node_rejoins_automatically_and_marks_no_peer_down() {
     for seed in 0..10 {
         let mut world = World::new(seed);
         cluster(&mut world, 3);
@@ -101,7 +101,7 @@ fn a_frozen_node_rejoins_by_itself_and_accuses_nobody() {
 
 /// The time that a node spends frozen does not count toward the suspicion timeouts of its peers.
 #[test]
-fn who_was_suspected_before_a_freeze_may_still_answer_after_it() {
+fn suspicion_timeout_excludes_the_time_spent_frozen() {
     for seed in 0..10 {
         let mut world = World::new(seed);
         cluster(&mut world, 3);
@@ -123,7 +123,7 @@ fn who_was_suspected_before_a_freeze_may_still_answer_after_it() {
 
 /// A 10 s health check timeout on top of gossip relies on this (T3).
 #[test]
-fn no_frozen_node_is_held_dead_for_long_after_it_thaws() {
+fn frozen_node_is_marked_alive_soon_after_it_thaws() {
     for seed in 0..3 {
         let mut world = World::new(seed);
         cluster(&mut world, 3);
@@ -144,7 +144,7 @@ fn no_frozen_node_is_held_dead_for_long_after_it_thaws() {
 }
 
 #[test]
-fn a_healed_partition_merges_within_seconds_with_seeds_or_without() {
+fn healed_partition_merges_within_seconds_with_or_without_seeds() {
     for seed in 0..10 {
         for seeds in [vec![], (0..5).map(addr).collect()] {
             let mut world = World::new(seed);
@@ -165,7 +165,7 @@ fn a_healed_partition_merges_within_seconds_with_seeds_or_without() {
 }
 
 #[test]
-fn everybody_alone_comes_together_again() {
+fn fully_partitioned_cluster_merges_after_healing() {
     let mut world = World::new(1);
     cluster(&mut world, 3);
     world.part(&[0], &[1, 2]);
@@ -177,7 +177,7 @@ fn everybody_alone_comes_together_again() {
 }
 
 #[test]
-fn a_link_cut_in_one_direction_kills_nobody_while_a_third_sees_both() {
+fn one_way_link_failure_marks_no_node_down() {
     for seed in 0..5 {
         let mut world = World::new(seed);
         let all = cluster(&mut world, 3);
@@ -191,7 +191,7 @@ fn a_link_cut_in_one_direction_kills_nobody_while_a_third_sees_both() {
 
 /// After an identity change, foca stops its timers until it receives a packet.
 #[test]
-fn a_node_that_is_cut_off_right_after_a_renewal_still_notices() {
+fn node_partitioned_right_after_a_renewal_still_detects_failures() {
     let mut world = World::new(3);
     cluster(&mut world, 3);
     world.freeze(1);
@@ -203,7 +203,7 @@ fn a_node_that_is_cut_off_right_after_a_renewal_still_notices() {
 }
 
 #[test]
-fn who_leaves_is_down_at_once() {
+fn leaving_node_is_marked_down_immediately() {
     let mut world = World::new(5);
     cluster(&mut world, 5);
     world.give(2, Input::Leave);
@@ -216,7 +216,7 @@ fn who_leaves_is_down_at_once() {
 }
 
 #[test]
-fn one_seed_gives_one_history() {
+fn simulation_is_deterministic_for_a_seed() {
     let history = |seed: u64| {
         let mut world = World::new(seed);
         world.loss = 0.05;

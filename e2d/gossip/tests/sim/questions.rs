@@ -21,7 +21,7 @@ fn questions(world: &World, at: u32) -> Vec<(Peer, u64, Bytes)> {
 }
 
 #[test]
-fn somebody_who_is_no_member_can_be_asked() {
+fn request_reaches_a_non_member() {
     let mut world = World::new(1);
     let asker = world.start(0, &[]);
     let other = world.start(1, &[]);
@@ -39,7 +39,7 @@ fn somebody_who_is_no_member_can_be_asked() {
 }
 
 #[test]
-fn a_question_to_a_restarted_process_arrives_at_the_latest_when_repeated() {
+fn retried_request_reaches_a_restarted_process() {
     for seed in 0..10 {
         let mut world = World::new(seed);
         world.start(0, &[]);
@@ -56,7 +56,7 @@ fn a_question_to_a_restarted_process_arrives_at_the_latest_when_repeated() {
 }
 
 #[test]
-fn a_question_waits_for_a_process_that_is_just_starting() {
+fn request_is_queued_for_a_starting_process() {
     let mut world = World::new(2);
     world.start(0, &[]);
     ask(&mut world, 0, 1, 1, b"there?");
@@ -66,7 +66,7 @@ fn a_question_waits_for_a_process_that_is_just_starting() {
 }
 
 #[test]
-fn a_stranger_is_neither_heard_nor_answered() {
+fn requests_between_nodes_with_different_keys_are_dropped() {
     let mut world = World::new(3);
     world.start(0, &[]);
     world.start_as(1, 2, &ring(9, None), &[0]);
@@ -77,7 +77,7 @@ fn a_stranger_is_neither_heard_nor_answered() {
 }
 
 #[test]
-fn whoever_advertises_another_address_than_the_one_asked_is_found() {
+fn seed_that_advertises_a_different_address_is_reachable() {
     for seed in 0..40 {
         let mut world = World::new(seed);
         world.alias(9, 1);

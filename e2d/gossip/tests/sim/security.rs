@@ -38,7 +38,7 @@ fn recorded(seed: u64) -> (World, Vec<Packet>) {
 }
 
 #[test]
-fn a_tape_played_to_the_running_changes_nothing() {
+fn replay_to_running_nodes_changes_nothing() {
     for seed in 0..5 {
         let (mut world, mut tape) = recorded(seed);
         let before = ALL.map(|n| knowledge(&world, n));
@@ -61,7 +61,7 @@ fn a_tape_played_to_the_running_changes_nothing() {
 
 /// A packet is addressed to one process. Another process rejects it, even though it has not seen the counter.
 #[test]
-fn a_tape_played_to_others_changes_nothing() {
+fn replay_to_other_nodes_changes_nothing() {
     let (mut world, tape) = recorded(1);
     let before = ALL.map(|n| knowledge(&world, n));
     let seen = world.seen.len();
@@ -81,7 +81,7 @@ fn a_tape_played_to_others_changes_nothing() {
 /// S18: an on-path attacker copies a fresh hello to a different node. Requests must still reach the intended node, even
 /// if it starts later and the other node does not know it.
 #[test]
-fn a_hello_brought_to_another_turns_no_question_away() {
+fn redirected_hello_does_not_divert_requests() {
     for seed in 0..5 {
         let mut world = World::new(seed);
         world.start(2, &[]);
@@ -108,7 +108,7 @@ fn a_hello_brought_to_another_turns_no_question_away() {
 }
 
 #[test]
-fn a_tape_played_to_the_restarted_changes_nothing() {
+fn replay_to_a_restarted_node_changes_nothing() {
     for seed in 0..5 {
         let (mut world, tape) = recorded(seed);
         for n in ALL {
@@ -131,7 +131,7 @@ fn a_tape_played_to_the_restarted_changes_nothing() {
 
 /// Old packets must not resurrect a dead peer whose session has expired.
 #[test]
-fn a_tape_of_the_dead_played_after_their_session_is_forgotten_changes_nothing() {
+fn replay_after_session_expiry_changes_nothing() {
     let (mut world, tape) = recorded(1);
     world.kill(1);
     world.kill(2);
@@ -146,7 +146,7 @@ fn a_tape_of_the_dead_played_after_their_session_is_forgotten_changes_nothing() 
 }
 
 #[test]
-fn a_stranger_learns_nothing_and_changes_nothing() {
+fn node_with_the_wrong_key_gets_no_reply_and_changes_nothing() {
     let mut world = World::new(2);
     for n in ALL {
         world.start(n, &ALL);
@@ -184,7 +184,7 @@ fn a_packet_with_any_bit_flipped_is_dropped() {
 }
 
 #[test]
-fn garbage_is_counted_by_what_is_wrong_with_it() {
+fn invalid_packets_are_counted_by_rejection_reason() {
     let (mut world, tape) = recorded(4);
     let good = tape.iter().rev().find(|packet| packet.to == addr(0) && packet.via == Via::Datagram).unwrap().clone();
     let mut give = |bytes: Vec<u8>, why: Rejection| {
@@ -202,7 +202,7 @@ fn garbage_is_counted_by_what_is_wrong_with_it() {
 }
 
 #[test]
-fn our_own_packets_are_ignored() {
+fn own_packets_are_ignored() {
     let (mut world, tape) = recorded(5);
     for packet in tape.iter().filter(|packet| packet.from == addr(0)).take(50) {
         let before = world.engine(0).counters().rejected(Rejection::Own);
@@ -212,7 +212,7 @@ fn our_own_packets_are_ignored() {
 }
 
 #[test]
-fn a_flood_of_recorded_greetings_is_answered_sparingly_and_does_not_keep_a_newcomer_out() {
+fn replayed_hello_flood_is_rate_limited_without_blocking_a_join() {
     let (mut world, tape) = recorded(6);
     let greetings: Vec<Packet> =
         tape.iter().filter(|packet| packet.to == addr(0) && packet.bytes[21..29] == [0; 8]).cloned().collect();

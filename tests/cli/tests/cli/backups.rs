@@ -34,7 +34,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_list_leaves_nothing_out() {
+fn list_shows_every_object_with_its_state() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     assert_eq!(json(folder.path(), &shelf, &["list"]), Value::Array(vec![]));
@@ -85,7 +85,7 @@ fn a_list_leaves_nothing_out() {
 }
 
 #[test]
-fn an_archive_is_shown() {
+fn show_prints_the_snapshot_as_text_and_json() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let archive = shelf.verified(1, 1);
@@ -97,7 +97,7 @@ fn an_archive_is_shown() {
 }
 
 #[test]
-fn a_name_fits_one_archive_or_the_candidates_are_said() {
+fn unknown_or_ambiguous_snapshot_lists_the_candidates() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let ended = e2d(folder.path(), &shelf, &["show"]);
@@ -122,7 +122,7 @@ fn a_name_fits_one_archive_or_the_candidates_are_said() {
 /// S15: verification detects corruption. When it runs on a node, it records the result, so that no restore uses the
 /// snapshot.
 #[test]
-fn a_spoilt_archive_is_found_and_recorded_on_a_node() {
+fn verify_detects_corruption_and_records_it_on_a_node() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let archive = shelf.write(LINEAGE, 1, 1);
@@ -153,7 +153,7 @@ fn a_spoilt_archive_is_found_and_recorded_on_a_node() {
 /// Without a cluster, the drill still restores the backup, reports that it compared nothing, and leaves no temporary
 /// files.
 #[test]
-fn a_backup_is_restored_for_practice_without_a_cluster() {
+fn restore_drill_runs_without_a_cluster() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     shelf.verified(1, 1);
@@ -176,7 +176,7 @@ fn a_backup_is_restored_for_practice_without_a_cluster() {
 
 /// S19 S22: an export is either complete and mode 0600, or absent. Existing files are kept.
 #[test]
-fn an_export_is_whole_or_absent_and_overwrites_nothing() {
+fn export_is_atomic_and_never_overwrites() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let archive = shelf.verified(1, 1);
@@ -206,7 +206,7 @@ fn an_export_is_whole_or_absent_and_overwrites_nothing() {
 
 /// The tools of every covered etcd version accept the exported file as a snapshot.
 #[test]
-fn etcd_s_own_tools_accept_an_export() -> anyhow::Result<()> {
+fn etcd_tools_accept_an_export() -> anyhow::Result<()> {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     shelf.verified(1, 1);
@@ -229,7 +229,7 @@ fn etcd_s_own_tools_accept_an_export() -> anyhow::Result<()> {
 
 /// S2: an unreadable store is not treated as empty.
 #[test]
-fn a_store_that_is_not_there_is_not_empty() {
+fn missing_store_is_an_error_not_an_empty_list() {
     let folder = scratch();
     let none = Run::new(folder.path(), ["snapshot", "list", "--snapshot-url", "none"]).end();
     assert!(none.failed(78, "StoreNotConfigured"), "{none:#?}");
@@ -246,7 +246,7 @@ fn a_store_that_is_not_there_is_not_empty() {
 /// S15 S22: `rewrap` moves every snapshot's data key to a new master key, and reports those whose old master key is
 /// still needed but is not configured.
 #[test]
-fn a_master_key_is_replaced() {
+fn rewrap_rotates_the_master_key() {
     let folder = scratch();
     let key = |byte: u8| {
         let path = folder.path().join(format!("{byte}.key"));
@@ -295,7 +295,7 @@ fn a_master_key_is_replaced() {
 /// S14: `prune` lists what it would delete, and deletes it only with `--yes`. It refuses to run without the lineage
 /// object.
 #[test]
-fn backups_are_pruned_when_that_is_said() {
+fn prune_requires_confirmation_and_a_lineage_object() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let archives: Vec<_> = (1..=5).map(|epoch| shelf.verified(epoch, 1)).collect();

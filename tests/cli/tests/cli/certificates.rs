@@ -11,7 +11,7 @@ fn pki(folder: &Path, arguments: &[&str]) -> Ended {
 }
 
 #[test]
-fn from_an_authority_to_certificates() {
+fn init_and_gencerts_create_a_ca_and_certificates() {
     let folder = scratch();
     let path = folder.path();
     let init = pki(path, &["init", "--key-type", "ecdsa"]);
@@ -57,7 +57,7 @@ fn from_an_authority_to_certificates() {
 
 /// Without the CA key, `renew` skips the certificates instead, because it could not issue any.
 #[test]
-fn what_is_not_due_is_kept() {
+fn renew_keeps_certificates_that_are_not_due() {
     let folder = scratch();
     let path = folder.path();
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
@@ -70,7 +70,7 @@ fn what_is_not_due_is_kept() {
 }
 
 #[test]
-fn an_authority_is_never_overwritten() {
+fn init_never_overwrites_a_ca() {
     let folder = scratch();
     assert_eq!(pki(folder.path(), &["init", "--key-type", "ecdsa"]).code, 0);
     let before = fs::read(folder.path().join("ca.key")).unwrap();
@@ -81,7 +81,7 @@ fn an_authority_is_never_overwritten() {
 }
 
 #[test]
-fn without_an_authority_there_are_no_certificates() {
+fn gencerts_requires_a_ca_and_valid_hosts() {
     let folder = scratch();
     let ended = pki(folder.path(), &["gencerts", "--hosts", "10.0.0.1"]);
     assert_eq!((ended.code, ended.stdout.as_str()), (1, ""));
@@ -93,7 +93,7 @@ fn without_an_authority_there_are_no_certificates() {
 /// Issues custom client and server certificates. `verify` accepts the directory for the right host and rejects it for
 /// another.
 #[test]
-fn a_certificate_of_ones_own() {
+fn issue_creates_custom_client_and_server_certificates() {
     let folder = scratch();
     let path = folder.path();
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
@@ -118,7 +118,7 @@ fn a_certificate_of_ones_own() {
 
 /// S22: no certificate name makes `issue` overwrite an irreplaceable key.
 #[test]
-fn a_secret_is_no_place_for_a_certificate() {
+fn issue_never_overwrites_an_unrelated_key() {
     let folder = scratch();
     let path = folder.path();
     assert_eq!(pki(path, &["init", "--key-type", "ecdsa"]).code, 0);
@@ -151,7 +151,7 @@ const ED25519: &str = "-----BEGIN PRIVATE KEY-----\nMC4CAQAwBQYDK2VwBCIEINTuctv5
 
 /// An omitted `--client-role` keeps its earlier value, and a reissue reports what changed.
 #[test]
-fn certificates_of_a_node_stay_what_they_are() {
+fn gencerts_keeps_omitted_settings_and_reports_changes() {
     let folder = scratch();
     let gencerts = |more: &[&str]| pki(folder.path(), &[&["gencerts", "--key-type", "ecdsa"], more].concat());
     assert_eq!(pki(folder.path(), &["init", "--key-type", "ecdsa"]).code, 0);
@@ -164,7 +164,7 @@ fn certificates_of_a_node_stay_what_they_are() {
 
 /// `verify` succeeds only if it found something to check, and it follows symlinks.
 #[test]
-fn what_was_not_seen_is_not_called_good() {
+fn verify_fails_on_missing_or_mismatched_certificates() {
     let folder = scratch();
     let path = folder.path();
     let verify = |name: &str| pki(path, &["verify", name]);
@@ -195,7 +195,7 @@ fn what_was_not_seen_is_not_called_good() {
 /// S19: a cluster's secrets can be restored from its backup store with the master key, and are never stored in
 /// plaintext.
 #[test]
-fn secrets_are_kept_beside_the_backups() {
+fn secrets_are_backed_up_encrypted_and_restored() {
     let folder = scratch();
     let path = folder.path();
     let names = [

@@ -8,7 +8,7 @@ const PLAIN: &str = "unset ETCDCTL_API\nexport ETCDCTL_ENDPOINTS=http://127.0.0.
     unset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY\n";
 
 #[test]
-fn with_nothing_said_it_is_the_node_on_this_machine() {
+fn env_defaults_to_the_local_node() {
     let folder = scratch();
     let ended = Run::new(folder.path(), ["env"]).end();
     assert_eq!((ended.code, ended.stdout.as_str(), ended.stderr.as_str()), (0, PLAIN, ""));
@@ -46,7 +46,7 @@ fn certificates_come_from_the_configuration() {
 
 /// A shell that evaluates the output would treat a partial one as complete.
 #[test]
-fn what_is_missing_for_certificates_is_said_and_nothing_is_printed() {
+fn env_prints_nothing_to_stdout_on_error() {
     let folder = scratch();
     let ended = Run::new(folder.path(), ["env"]).variable("E2D_CA_CERT", "ca.crt").end();
     assert_eq!((ended.code, ended.stdout.as_str()), (78, ""));

@@ -11,7 +11,7 @@ fn reference(name: &str) -> String {
 }
 
 #[test]
-fn the_repository_has_what_is_generated() {
+fn checked_in_reference_is_up_to_date() {
     for (verb, name) in [("reference", "configuration.md"), ("config", "e2d.toml"), ("cli", "e2d.md")] {
         let ended = crate::e2d(&["generate", verb]);
         assert_eq!((ended.code, ended.stderr.as_str()), (0, ""));
@@ -21,7 +21,7 @@ fn the_repository_has_what_is_generated() {
 }
 
 #[test]
-fn the_page_names_every_key_flag_and_variable() {
+fn config_reference_covers_every_key_flag_and_variable() {
     let page = reference("configuration.md");
     for key in keys() {
         let name = key["name"].as_str().unwrap();
@@ -32,7 +32,7 @@ fn the_page_names_every_key_flag_and_variable() {
 }
 
 #[test]
-fn the_command_reference_covers_every_command_and_links_to_the_flags_of_run() {
+fn command_reference_covers_every_command_and_links_to_run_flags() {
     let page = crate::e2d(&["generate", "cli"]).stdout;
     for command in verbs(scratch().path()) {
         assert!(page.contains(&format!("## e2d {}\n", command.join(" "))), "{command:?}");
@@ -42,7 +42,7 @@ fn the_command_reference_covers_every_command_and_links_to_the_flags_of_run() {
 
 /// The only error is the invalid flag that the test adds to keep the daemon from starting.
 #[test]
-fn the_generated_file_can_be_used() {
+fn generated_config_file_is_valid() {
     let folder = scratch();
     let file = crate::e2d(&["generate", "config"]).stdout;
     fs::write(folder.path().join("e2d.toml"), file).unwrap();
@@ -51,7 +51,7 @@ fn the_generated_file_can_be_used() {
 }
 
 #[test]
-fn the_manual_has_a_page_for_every_verb_and_a_heading_for_every_flag() {
+fn man_pages_cover_every_command_and_flag() {
     let folder = scratch();
     let verbs = verbs(folder.path());
     assert!(

@@ -6,7 +6,7 @@ use std::fmt::Write as _;
 
 /// Help goes to stdout and does not depend on the machine or directory.
 #[test]
-fn every_verb_has_help() {
+fn every_command_has_help() {
     let folder = scratch();
     let verbs = verbs(folder.path());
     assert!(verbs.len() >= 31, "{verbs:?}");
@@ -19,7 +19,7 @@ fn every_verb_has_help() {
 }
 
 #[test]
-fn short_help_leaves_out_what_is_refused() {
+fn short_help_omits_unsupported_flags() {
     let ended = e2d(&["run", "-h"]);
     assert!(ended.stdout.contains("--snapshot-url") && !ended.stdout.contains("--do-access-token"));
     let ended = e2d(&["run", "--help"]);
@@ -49,7 +49,7 @@ fn version_and_commit_are_shown_everywhere() {
 }
 
 #[test]
-fn completions_for_every_shell_under_both_names() {
+fn completions_and_its_alias_support_every_shell() {
     for shell in ["bash", "zsh", "fish", "powershell", "elvish"] {
         let ended = e2d(&["completions", shell]);
         assert!(ended.code == 0 && ended.stderr.is_empty() && ended.stdout.contains("snapshot"), "{shell}");
@@ -59,7 +59,7 @@ fn completions_for_every_shell_under_both_names() {
 
 /// Each case exits with code 2, prints clap's suggestion to stderr, and prints nothing to stdout.
 #[test]
-fn what_does_not_exist_is_a_usage_error() {
+fn invalid_arguments_are_usage_errors() {
     let folder = scratch();
     let cases: &[&[&str]] = &[
         &[],

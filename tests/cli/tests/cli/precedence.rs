@@ -34,7 +34,7 @@ fn blamed(ended: &Ended) -> Option<&str> {
 }
 
 #[test]
-fn the_first_place_that_says_anything_counts() {
+fn flag_overrides_variable_which_overrides_file() {
     let folder = scratch();
     for places in 0..8 {
         let said = |bit: u8, value: &'static str| (places & bit != 0).then_some(value);
@@ -50,7 +50,7 @@ fn the_first_place_that_says_anything_counts() {
 }
 
 #[test]
-fn a_good_value_hides_a_wrong_one_behind_it() {
+fn overridden_value_is_not_validated() {
     let folder = scratch();
     for (flag, variable, file) in [
         (Some("good"), Some("wrong!"), Some("wrong!")),
@@ -63,7 +63,7 @@ fn a_good_value_hides_a_wrong_one_behind_it() {
 }
 
 #[test]
-fn an_empty_variable_says_nothing() {
+fn empty_variable_counts_as_unset() {
     let folder = scratch();
     let ended = run(folder.path(), None, Some(""), Some("file!"));
     assert_eq!(blamed(&ended), Some("file e2d.toml:1"));
@@ -79,7 +79,7 @@ fn an_empty_variable_says_nothing() {
 }
 
 #[test]
-fn the_file_may_be_named_by_a_variable_and_the_flag_wins() {
+fn config_flag_overrides_the_config_variable() {
     let folder = scratch();
     fs::write(folder.path().join("a.toml"), "name = 'a!'").unwrap();
     fs::write(folder.path().join("b.toml"), "name = 'b!'").unwrap();
@@ -90,7 +90,7 @@ fn the_file_may_be_named_by_a_variable_and_the_flag_wins() {
 }
 
 #[test]
-fn a_list_is_taken_from_one_place_only() {
+fn lists_are_not_merged_across_sources() {
     let folder = scratch();
     fs::write(folder.path().join("e2d.toml"), "bootstrap-addrs = ['10.0.0.256']").unwrap();
     let arguments = ["run", STOP, "--config=e2d.toml", "--bootstrap-addrs=10.0.0.1", "--bootstrap-addrs=10.0.0.2"];
@@ -100,7 +100,7 @@ fn a_list_is_taken_from_one_place_only() {
 
 /// An unknown `E2D_` variable logs a warning but does not stop the daemon.
 #[test]
-fn an_unknown_variable_is_warned_about() {
+fn unknown_variable_logs_a_warning() {
     let folder = scratch();
     // This error is detected only after logging has started.
     let arguments = ["run", "--host", "10.0.0.1"];

@@ -44,7 +44,7 @@ fn nothing_is_restored_without_yes() {
 
 /// S6: a non-empty destination keeps its contents and its mode.
 #[test]
-fn a_folder_that_is_not_empty_is_left_alone() {
+fn restore_refuses_a_non_empty_directory() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     shelf.verified(1, 1);
@@ -62,7 +62,7 @@ fn a_folder_that_is_not_empty_is_left_alone() {
 
 /// S9: a restore uses the requested snapshot, bumps its revision, and creates the directory with mode 0700.
 #[test]
-fn a_folder_is_restored_from_what_was_asked_for() {
+fn restore_into_a_directory_uses_the_requested_snapshot() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let older = shelf.verified(1, 1);
@@ -90,7 +90,7 @@ fn a_folder_is_restored_from_what_was_asked_for() {
 
 /// Each failure is reported with its reason, and leaves no destination directory.
 #[test]
-fn without_an_archive_there_is_no_restore() {
+fn restore_fails_cleanly_without_a_usable_snapshot() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let archive = shelf.verified(1, 1);
@@ -155,7 +155,7 @@ pub(crate) fn lineage(state: LineageState) -> Lineage {
 
 /// S3: a point-in-time restore finds data that the cluster has since discarded by restoring to an earlier revision.
 #[test]
-fn an_instant_that_was_given_up_is_found() {
+fn point_in_time_restore_reaches_a_fenced_epoch() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     let archive = shelf.verified(1, 1);
@@ -175,7 +175,7 @@ fn an_instant_that_was_given_up_is_found() {
 
 /// Only the nodes restore a cluster. Without a daemon, the command does not write the lineage object.
 #[test]
-fn a_cluster_is_restored_by_its_nodes() {
+fn cluster_restore_requires_a_running_daemon() {
     let folder = scratch();
     let shelf = Shelf::new(folder.path());
     shelf.verified(1, 1);

@@ -14,7 +14,7 @@ const REFERENCE: &str = include_str!("../../../../docs/reference/backup-format.m
 /// S15: the Python reader in the format reference, which shares no code with e2d, reads an encrypted snapshot. It runs
 /// in moto's Python environment, which has the libraries that it needs.
 #[test]
-fn the_documented_reader_reads_an_archive_moto() {
+fn documented_reader_reads_an_encrypted_snapshot_moto() {
     let folder = crate::scratch();
     let secret = Digest(std::array::from_fn(|n| 100 + n as u8));
     let keys = Keys::new(vec![Arc::new(FileKey::new(&secret.0))]);

@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 /// `CLICOLOR_FORCE` enables colour without a terminal, and `NO_COLOR` overrides it.
 #[test]
-fn no_color_means_none() {
+fn no_color_overrides_clicolor_force() {
     let folder = scratch();
     for arguments in [&["runn"][..], &["--help"], &["run", "--help"]] {
         let forced = Run::new(folder.path(), arguments).variable("CLICOLOR_FORCE", "1");
@@ -24,7 +24,7 @@ fn no_color_means_none() {
 
 /// Piping the output into a command like `head` is not an error.
 #[test]
-fn a_reader_that_goes_away_is_no_failure() {
+fn broken_pipe_exits_successfully() {
     let (reader, writer) = std::io::pipe().unwrap();
     drop(reader);
     let mut command = Command::new(program());
@@ -33,7 +33,7 @@ fn a_reader_that_goes_away_is_no_failure() {
 }
 
 #[test]
-fn a_full_disk_is_a_failure() {
+fn full_disk_on_stdout_exits_with_code_1() {
     let full = File::options().write(true).open("/dev/full").unwrap();
     let output = Command::new(program()).args(["version"]).stdout(full).stderr(Stdio::piped()).output().unwrap();
     let stderr = String::from_utf8(output.stderr).unwrap();

@@ -5,7 +5,7 @@ use crate::shelf::{LINEAGE, Shelf};
 use e2d_tests_cli::Run;
 
 #[test]
-fn a_store_whose_name_has_stray_text_still_opens_with_a_warning() {
+fn store_url_with_stray_text_opens_with_a_warning() {
     for (suffix, expected) in
         [(" # backups", "contains a comment"), (" ", "ends with whitespace"), ("?a=b", "has a query")]
     {

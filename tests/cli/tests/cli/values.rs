@@ -100,7 +100,7 @@ const ANY_TEXT: &[&str] = &[
 const ELSEWHERE: &[&str] = &["config", "verbose"];
 
 #[test]
-fn every_key_has_wrong_values() {
+fn every_key_lists_invalid_values() {
     let keys = keys();
     let names: Vec<&str> = keys.iter().map(|key| key["name"].as_str().unwrap()).collect();
     for name in names.iter().filter(|name| !ELSEWHERE.contains(name)) {
@@ -116,7 +116,7 @@ fn every_key_has_wrong_values() {
 /// S22, and S19 for secrets. e2d exits with code 78 and an empty stdout. Its stderr names the key, the source, the
 /// value and the allowed values, and gives a hint.
 #[test]
-fn a_wrong_value_is_named_wherever_it_is_said() {
+fn invalid_value_is_reported_with_its_source() {
     let folder = scratch();
     for key in keys().iter().filter(|key| !ELSEWHERE.contains(&key["name"].as_str().unwrap())) {
         let name = key["name"].as_str().unwrap();
@@ -165,7 +165,7 @@ fn judge(key: &Value, text: &str, place: &str, ended: &Ended) {
 
 /// Floats, dates, tables and nested arrays are invalid for every key.
 #[test]
-fn the_file_s_other_kinds_are_wrong_for_every_key() {
+fn unsupported_toml_types_are_rejected_for_every_key() {
     let folder = scratch();
     for key in keys().iter().filter(|key| key["in_file"] == true) {
         let name = key["name"].as_str().unwrap();
@@ -180,7 +180,7 @@ fn the_file_s_other_kinds_are_wrong_for_every_key() {
 
 /// Compares one message of each kind with the insta snapshot.
 #[test]
-fn messages() {
+fn config_error_messages_are_stable() {
     let folder = scratch();
     let path = folder.path();
     fs::write(
@@ -233,7 +233,7 @@ fn messages() {
 }
 
 #[test]
-fn a_value_that_is_not_utf_8() {
+fn non_utf8_value_is_rejected() {
     use std::os::unix::ffi::OsStrExt as _;
     let folder = scratch();
     let bytes = std::ffi::OsStr::from_bytes(b"data\xff");
@@ -245,7 +245,7 @@ fn a_value_that_is_not_utf_8() {
 
 /// e2d limits how much of the configuration file it reads into memory.
 #[test]
-fn a_file_without_end_is_refused() {
+fn oversized_config_file_is_rejected() {
     let ended = crate::e2d(&["run", "--config", "/dev/zero"]);
     assert!(ended.code == 78 && ended.stderr.contains("larger than 1048576 bytes"), "{ended:#?}");
 }

@@ -21,7 +21,7 @@ fn refused(machine: &Machine, code: i32, more: &[&str], said: &[&str]) -> Result
 
 /// Exit code 75 means a temporary failure: the other process may release the lock or port.
 #[test]
-fn who_comes_second_is_told_to_try_again() -> Result<()> {
+fn lock_or_port_in_use_exits_with_code_75() -> Result<()> {
     let machine = machine("second")?;
     let node = machine.serve(&[])?;
     // Both nodes log to the same file, but only the second logs these messages.
@@ -49,7 +49,7 @@ fn who_comes_second_is_told_to_try_again() -> Result<()> {
 
 /// Exit code 78 means that a retry will not help. The data is unchanged.
 #[test]
-fn data_of_another_owner_is_left_alone() -> Result<()> {
+fn data_owned_by_another_user_exits_with_code_78() -> Result<()> {
     let machine = machine("owner")?;
     let node = machine.serve(&[])?;
     Machine::stop(node)?;
@@ -62,7 +62,7 @@ fn data_of_another_owner_is_left_alone() -> Result<()> {
 }
 
 #[test]
-fn without_a_server_there_is_no_node() -> Result<()> {
+fn unusable_etcd_binary_exits_with_code_78() -> Result<()> {
     let machine = machine("programs")?;
     let empty = machine.folder().join("empty");
     fs_err::create_dir(&empty)?;
@@ -94,7 +94,7 @@ fn without_a_server_there_is_no_node() -> Result<()> {
 
 /// S14 S15 S20: the node keeps serving and reports the failed snapshots. Commands can still read the store.
 #[test]
-fn a_store_that_takes_nothing_is_said_and_ends_nothing() -> Result<()> {
+fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let machine = machine("read-only")?;
     let store = machine.folder().join("store");
     fs_err::create_dir(&store)?;
@@ -133,7 +133,7 @@ fn a_store_that_takes_nothing_is_said_and_ends_nothing() -> Result<()> {
 
 /// S14: existing backups are not deleted to make space for a new one.
 #[test]
-fn a_full_store_is_said_and_ends_nothing() -> Result<()> {
+fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let machine = machine("full")?;
     let store = machine.folder().join("store");
     fs_err::create_dir(&store)?;

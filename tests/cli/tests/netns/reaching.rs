@@ -6,7 +6,7 @@ use e2d_testkit::{EtcdVersion, Parts, wait_for};
 
 /// `env` gets the endpoint from a running daemon, and falls back to the data directory when the daemon is down.
 #[test]
-fn etcdctl_reaches_the_cluster_by_what_env_says() -> Result<()> {
+fn env_output_lets_etcdctl_reach_the_cluster() -> Result<()> {
     for version in EtcdVersion::covered()? {
         let machine = Machine::new("env", version)?;
         let mut node = machine.serve(&["--client-addr", "127.0.0.1:4001"])?;
@@ -25,7 +25,7 @@ fn etcdctl_reaches_the_cluster_by_what_env_says() -> Result<()> {
 
 /// With TLS, `env` prints the certificate paths and selects the client certificate.
 #[test]
-fn certificates_are_part_of_the_variables() -> Result<()> {
+fn env_output_includes_the_client_certificate() -> Result<()> {
     let machine = Machine::new("env-tls", EtcdVersion::DEFAULT)?;
     let config = machine.keys("it's keys")?;
     let node = machine.serve(&["--config", config.as_str()])?;
@@ -41,7 +41,7 @@ fn certificates_are_part_of_the_variables() -> Result<()> {
 
 /// A command uses the daemon's backup store unless its own flags or file name one.
 #[test]
-fn verbs_look_into_the_store_of_the_daemon() -> Result<()> {
+fn commands_default_to_the_daemon_store() -> Result<()> {
     let machine = Machine::new("store", EtcdVersion::DEFAULT)?;
     let (used, other) = (machine.folder().join("used"), machine.folder().join("other"));
     for folder in [&used, &other] {
@@ -82,7 +82,7 @@ fn verbs_look_into_the_store_of_the_daemon() -> Result<()> {
 
 /// The environment variables that Go e2d's units set configure both the daemon and the commands.
 #[test]
-fn variables_of_the_former_program_run_a_node() -> Result<()> {
+fn go_e2d_environment_variables_configure_a_node() -> Result<()> {
     let machine = Machine::new("former", EtcdVersion::V3_4)?;
     let store = machine.folder().join("store");
     fs_err::create_dir(&store)?;

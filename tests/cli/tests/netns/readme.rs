@@ -15,7 +15,7 @@ fn commands(heading: &str) -> Result<&'static str> {
 
 /// A node loses its disk, and a new node restores the data from the backup store.
 #[test]
-fn everything_is_lost_and_comes_back() -> Result<()> {
+fn readme_restore_example_works() -> Result<()> {
     let machine = Machine::new("readme", EtcdVersion::DEFAULT)?;
     let e2d = Parts::e2d()?;
     let folder = e2d.parent().context("e2d is in no folder")?;

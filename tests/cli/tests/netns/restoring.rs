@@ -7,7 +7,7 @@ use serde_json::Value;
 
 /// S15: the snapshot is stored and verified by the time the command exits.
 #[test]
-fn a_backup_on_demand_is_there_and_verified() -> Result<()> {
+fn snapshot_save_stores_a_verified_snapshot() -> Result<()> {
     let machine = Machine::new("save", EtcdVersion::DEFAULT)?;
     let down = machine.verb(&["snapshot", "save"])?;
     ensure!(down.code == Some(75) && down.stdout.is_empty(), "{down:#?}");
@@ -25,7 +25,7 @@ fn a_backup_on_demand_is_there_and_verified() -> Result<()> {
 /// S7 S9 S15: a plain etcd of the same version serves a restored snapshot. Its revision is above any that clients have
 /// seen, and all earlier revisions are compacted.
 #[test]
-fn a_plain_etcd_serves_what_was_restored() -> Result<()> {
+fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
     for version in EtcdVersion::covered()? {
         let machine = Machine::new("restore", version)?;
         // etcd 3.4 has no etcdutl, so it uses that of a newer version.

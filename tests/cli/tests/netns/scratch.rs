@@ -75,7 +75,7 @@ fn fill(folder: &Utf8Path) -> Result<Utf8PathBuf> {
 /// S15 S21: while e2d lacks the disk space to verify a snapshot, it uploads no further ones, and its error names the
 /// directory and the space needed. Once there is space, it verifies the pending snapshot first.
 #[test]
-fn an_archive_that_could_not_be_read_back_is_read_back_first() -> Result<()> {
+fn unverified_snapshot_is_verified_before_another_is_taken() -> Result<()> {
     let narrow = Narrow::start("scratch")?;
     wait_for(PATIENCE, "the first archive", || -> Result<()> {
         let states = narrow.states()?;

@@ -64,21 +64,21 @@ fn heals(seeds: RangeInclusive<u64>) -> Result<()> {
 }
 
 #[test]
-fn seeds_1_to_5_heal() -> Result<()> {
+fn corrupt_follower_recovers_with_seeds_1_to_5() -> Result<()> {
     heals(1..=5)
 }
 
 #[test]
-fn seeds_6_to_10_heal() -> Result<()> {
+fn corrupt_follower_recovers_with_seeds_6_to_10() -> Result<()> {
     heals(6..=10)
 }
 
 #[test]
-fn seeds_11_to_15_heal() -> Result<()> {
+fn corrupt_follower_recovers_with_seeds_11_to_15() -> Result<()> {
     heals(11..=15)
 }
 
 #[test]
-fn seeds_16_to_20_heal() -> Result<()> {
+fn corrupt_follower_recovers_with_seeds_16_to_20() -> Result<()> {
     heals(16..=20)
 }

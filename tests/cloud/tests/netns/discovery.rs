@@ -69,7 +69,7 @@ fn starts_from_disk_while_ec2_imds_and_s3_are_down() -> Result<()> {
 }
 
 #[test]
-fn bad_discovery_string_is_named_and_changes_nothing() -> Result<()> {
+fn invalid_peer_discovery_is_reported_and_changes_nothing() -> Result<()> {
     let cluster = Cluster::with_image("bad-discovery", idle_image())?;
     let instance = &cluster.cloud.set_capacity(GROUP, 1)?[0];
     for value in ["aws-autoscaling-grup", "ec2-tags:", "ec2-tags:=value"] {

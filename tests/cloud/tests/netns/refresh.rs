@@ -15,21 +15,21 @@ fn refreshed(name: &str, min_healthy: u8, max_healthy: u8) -> Result<Cluster> {
 }
 
 #[test]
-fn terminate_first_keeps_quorum() -> Result<()> {
+fn terminate_first_refresh_keeps_quorum() -> Result<()> {
     let cluster = refreshed("terminate-first", 66, 100)?;
     cluster.check_epoch(1)?;
     cluster.finish()
 }
 
 #[test]
-fn launch_first_keeps_quorum() -> Result<()> {
+fn launch_first_refresh_keeps_quorum() -> Result<()> {
     let cluster = refreshed("launch-first", 100, 110)?;
     cluster.check_epoch(1)?;
     cluster.finish()
 }
 
 #[test]
-fn launching_all_at_once_keeps_quorum() -> Result<()> {
+fn refresh_that_launches_all_at_once_keeps_quorum() -> Result<()> {
     let cluster = refreshed("launch-all", 100, 200)?;
     cluster.check_epoch(1)?;
     cluster.finish()
@@ -37,7 +37,7 @@ fn launching_all_at_once_keeps_quorum() -> Result<()> {
 
 /// No spare exists when the members are told to leave, so the cluster may have to be restored.
 #[test]
-fn terminating_all_at_once_loses_nothing() -> Result<()> {
+fn refresh_that_terminates_all_at_once_loses_no_writes() -> Result<()> {
     refreshed("terminate-all", 0, 100)?.allow_recovery().finish()
 }
 

@@ -54,17 +54,17 @@ fn elsewhere(reason: &str, moved: Conditions) -> Result<()> {
 }
 
 #[test]
-fn absence_in_another_account_is_not_death() -> Result<()> {
+fn member_unlisted_in_another_account_is_not_presumed_gone() -> Result<()> {
     elsewhere("account", Conditions { account: Some("210987654321"), ..Conditions::default() })
 }
 
 #[test]
-fn absence_in_another_region_is_not_death() -> Result<()> {
+fn member_unlisted_in_another_region_is_not_presumed_gone() -> Result<()> {
     elsewhere("region", Conditions { region: Some("eu-west-1"), ..Conditions::default() })
 }
 
 #[test]
-fn absence_of_recently_launched_members_is_not_death() -> Result<()> {
+fn recently_launched_unlisted_member_is_not_presumed_gone() -> Result<()> {
     invisible("unlisted", "is not listed", |cluster, old| cluster.cloud.set_listed(old, false))
 }
 

@@ -53,7 +53,7 @@ fn terminated_member_in_another_zone_is_replaced() -> Result<()> {
 }
 
 #[test]
-fn cluster_bootstraps_with_discovery_by_tags() -> Result<()> {
+fn tag_discovery_bootstraps_during_a_zone_outage() -> Result<()> {
     let flags = [&FLAGS[..3], &["--peer-discovery=ec2-tags:role=etcd,env=prod"]].concat();
     let mut cluster = Cluster::with_image("zone-tags", e2d_image(&flags))?;
     cluster.cloud.create_group("tagged", &ZONES, &[("role", "etcd"), ("env", "prod")])?;
@@ -77,7 +77,7 @@ fn cluster_bootstraps_with_discovery_by_tags() -> Result<()> {
 
 /// The new instances launch two days later, so they would accept an old instance's absence from EC2 as proof at once.
 #[test]
-fn failed_lookup_is_not_proof_of_death() -> Result<()> {
+fn failed_lookup_is_not_proof_of_termination() -> Result<()> {
     let mut cluster = Cluster::new("zone-no-proof")?;
     let old = cluster.bootstrap()?;
     cluster.cloud.stop(&old)?;

@@ -21,7 +21,7 @@ fn wait_for_log(process: &Process, text: &str) -> Result<()> {
 }
 
 #[test]
-fn answers_follow_checks_crashes_and_stops() -> Result<()> {
+fn dns_answers_follow_health_checks_crashes_and_stops() -> Result<()> {
     Testbed::run("answers", &binary()?, |testbed| {
         let _servers = [testbed.server(1, "")?, testbed.server(2, "--seeds 127.0.0.1")?];
         let db = json!({"name": "db", "port": 5432, "check": {"interval": "200ms"}});
@@ -102,7 +102,7 @@ mod slow {
     use super::*;
 
     #[test]
-    fn a_wrong_key_changes_nothing_and_both_sides_report_it() -> Result<()> {
+    fn wrong_pool_key_is_rejected_and_logged_by_both_sides() -> Result<()> {
         Testbed::run("wrong-key", &binary()?, |testbed| {
             let [old, new, wrong] = ["old", "new", "wrong"].map(|name| PoolKey::derive(name).to_string());
             // Machines 1 and 11 are in different steps of a key rotation.
@@ -123,7 +123,7 @@ mod slow {
 
     /// A forwarder tries the next server after SERVFAIL, but trusts NXDOMAIN.
     #[test]
-    fn an_isolated_server_does_not_deny_that_a_service_exists() -> Result<()> {
+    fn isolated_server_returns_servfail_instead_of_nxdomain() -> Result<()> {
         Testbed::run("isolated-server", &binary()?, |testbed| {
             let has_status = |status: &str| {
                 let response = stdout(&mut testbed.command("dig", &format!("@127.0.0.1 db.service.{DOMAIN}")))?;
@@ -141,7 +141,7 @@ mod slow {
     }
 
     #[test]
-    fn a_seed_name_leads_to_replacement_servers() -> Result<()> {
+    fn advertiser_resolves_its_seed_name_to_find_replacement_servers() -> Result<()> {
         Testbed::run("replaced-servers", &binary()?, |testbed| {
             let config = json!({"seeds": ["seed.test"], "key_file": KEY_FILE, "services": [healthy("db")]});
             testbed.write("advertise.yaml", &config.to_string())?;

@@ -12,7 +12,7 @@ const BUCKET_GONE: &str = include_str!("../../../../docs/runbooks/backup-store-u
 /// S2 S15 S19: a node without the backup encryption key starts no cluster, and reports which key it needs. With that
 /// key everything is restored, even if a new key has replaced it in the meantime.
 #[test]
-fn encrypted_backups_wait_for_their_key() -> Result<()> {
+fn restore_waits_for_the_encryption_key() -> Result<()> {
     let mut cluster = Setup::new("backup_keys", 1).build()?;
     let key = |name: &str, number| key_file(&cluster.folder().join(name), number);
     let (former, other, new) = (key("former", 1)?, key("other", 2)?, key("new", 3)?);
@@ -47,7 +47,7 @@ fn encrypted_backups_wait_for_their_key() -> Result<()> {
 /// S2 S14 S15: the CA is lost with all machines, and a new CA replaces it. The store then looks like another cluster's,
 /// so the nodes refuse it until an operator passes `--lineage`.
 #[test]
-fn backups_outlive_the_authority() -> Result<()> {
+fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
     let mut cluster = Setup::new("authority_lost", 3).store(Store::Bucket).with_keys().build()?;
     cluster.start_all()?;
     cluster.is_whole("at birth")?;
@@ -77,7 +77,7 @@ fn backups_outlive_the_authority() -> Result<()> {
 /// S3 S14: the lineage object is deleted and all disks are lost. No cluster starts until an operator passes
 /// `--lineage`.
 #[test]
-fn a_lost_record_is_made_again_of_the_archives() -> Result<()> {
+fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
     let mut cluster = Setup::new("record_lost", 3).archives_every("1h").build()?;
     cluster.start_all()?;
     cluster.is_whole("at birth")?;
@@ -102,7 +102,7 @@ fn a_lost_record_is_made_again_of_the_archives() -> Result<()> {
 
 /// S14 S17: if a running cluster's store is deleted, the cluster repopulates it once the directory exists again.
 #[test]
-fn a_store_that_was_deleted_is_filled_again() -> Result<()> {
+fn deleted_store_is_repopulated() -> Result<()> {
     let mut cluster = Setup::new("store_gone", 1).archives_every("1h").build()?;
     cluster.start(1)?;
     cluster.is_whole("at birth")?;
@@ -136,7 +136,7 @@ fn reborn(cluster: &mut Cluster, what: &str) -> Result<()> {
 /// every write, although snapshots are taken only hourly. After a power loss instead, only the last two seconds of
 /// writes may be lost.
 #[test]
-fn all_machines_gone_lose_next_to_nothing() -> Result<()> {
+fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
     let mut cluster = Setup::new("all_gone", 3).archives_every("1h").build()?;
     cluster.start_all()?;
     cluster.is_whole("at birth")?;

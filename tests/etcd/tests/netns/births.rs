@@ -27,7 +27,7 @@ fn one_birth(cluster: &Cluster) -> Result<()> {
 /// S1 S2 S8: three nodes that start twenty seconds apart form one cluster, and only once all are up. e2d writes no keys
 /// into it.
 #[test]
-fn three_nodes_that_start_apart_are_one_cluster() -> Result<()> {
+fn staggered_nodes_bootstrap_one_cluster() -> Result<()> {
     let mut cluster = Setup::new("start_apart", 3).build()?;
     for n in [1, 2] {
         cluster.start(n)?;
@@ -49,7 +49,7 @@ fn three_nodes_that_start_apart_are_one_cluster() -> Result<()> {
 /// S1 S2: three nodes that are first fully and then partly partitioned form one cluster, and only once the network
 /// heals.
 #[test]
-fn three_nodes_that_do_not_see_each_other_are_one_cluster() -> Result<()> {
+fn partitioned_nodes_bootstrap_one_cluster() -> Result<()> {
     let mut cluster = Setup::new("blind", 3).build()?;
     let pairs = [(1, 2), (1, 3), (2, 3)];
     for (a, b) in pairs {
@@ -79,7 +79,7 @@ fn three_nodes_that_do_not_see_each_other_are_one_cluster() -> Result<()> {
 /// S1 S2: three nodes that each use a private directory as their store form no cluster. They detect that the store is
 /// not shared, and exit before any etcd has started.
 #[test]
-fn private_folders_are_no_store() -> Result<()> {
+fn unshared_store_directories_block_bootstrap() -> Result<()> {
     let mut cluster = Setup::new("private_folders", 3).store(Store::Private).build()?;
     cluster.start_all()?;
     let refused = cluster.some_end(3)?;
@@ -95,7 +95,7 @@ fn private_folders_are_no_store() -> Result<()> {
 /// count as empty. No cluster is bootstrapped, and each node reports why it waits. Bootstrap proceeds automatically
 /// once the store is usable.
 #[test]
-fn a_store_in_trouble_is_not_an_empty_store() -> Result<()> {
+fn unusable_store_is_not_treated_as_empty() -> Result<()> {
     let mut cluster = Setup::new("store_trouble", 3).build()?;
     let store = cluster.folder().join("mnt/store");
     cluster.store_at(&store);
@@ -172,7 +172,7 @@ fn an_empty_mount_point_is_not_an_empty_store() -> Result<()> {
 /// S2 S3 S21: every disk is lost, and the store is first missing and then has only corrupt snapshots. No empty cluster
 /// starts, the status gives the reason, and the restore proceeds automatically once the store is repaired.
 #[test]
-fn all_disks_lost_and_the_store_away() -> Result<()> {
+fn restore_waits_for_a_missing_or_corrupt_store() -> Result<()> {
     let mut cluster = Setup::new("store_away", 3).build()?;
     cluster.start_all()?;
     let before = cluster.is_whole("at birth")?;

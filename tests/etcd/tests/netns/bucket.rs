@@ -6,14 +6,14 @@ use e2d_tests_etcd::{Setup, Store};
 
 /// S1 S3 S7 S9 S15 S16: the bootstrap, power loss and restore scenario, with S3 instead of a directory as the store.
 #[test]
-fn three_nodes_with_a_bucket_form_heal_and_come_back() -> Result<()> {
+fn three_nodes_with_s3_form_heal_and_restore() -> Result<()> {
     form_heal_and_come_back(Setup::new("bucket", 3).store(Store::Bucket))
 }
 
 /// S2 S17 S21: machines with intact disks start and serve while S3 is down. If every disk is lost too, no empty cluster
 /// starts: the nodes report what they wait for, and restore automatically when S3 returns.
 #[test]
-fn a_bucket_that_is_away_is_missed_only_without_disks() -> Result<()> {
+fn s3_outage_blocks_a_restore_but_not_a_restart() -> Result<()> {
     let mut cluster = Setup::new("bucket_away", 3).store(Store::Bucket).build()?;
     cluster.start_all()?;
     let born = cluster.is_whole("at birth")?;

@@ -47,7 +47,7 @@ fn votes(cluster: &Cluster, number: usize) -> Result<()> {
 
 /// S12: a machine that the cloud reports as terminated is removed long before `--health-check-timeout` expires.
 #[test]
-fn a_machine_that_the_cloud_has_ended_is_removed() -> Result<()> {
+fn terminated_machine_is_removed_before_the_timeout() -> Result<()> {
     let mut cluster = Setup::new("ended", 3).silence("1h").build()?;
     ask_the_cloud(&mut cluster, 1..=3, &[])?;
     end(&mut cluster, 3)?;
@@ -58,7 +58,7 @@ fn a_machine_that_the_cloud_has_ended_is_removed() -> Result<()> {
 /// S3 S12: two of three machines are terminated under writes, and replaced at other addresses. The cloud's report is
 /// sufficient evidence, so quorum is recovered without an operator, and no write that the survivor has is lost.
 #[test]
-fn new_machines_follow_a_majority_that_the_cloud_has_ended() -> Result<()> {
+fn quorum_is_recovered_after_a_majority_is_terminated() -> Result<()> {
     let mut cluster = Setup::new("ended_two", 3).spares(2).silence("1h").archives_every("1h").build()?;
     let store = cluster.folder().join("store");
     cluster.store_at(&store);

@@ -72,7 +72,7 @@ fn data_of_a_newer_etcd_is_refused() -> Result<()> {
 /// S3 S6 S11 S22: a member with a corrupt WAL or database does not restart on it. Its data is quarantined, and it
 /// resyncs from the quorum.
 #[test]
-fn damaged_data_is_filled_again() -> Result<()> {
+fn member_with_corrupt_data_is_resynced() -> Result<()> {
     let mut cluster = Setup::new("damaged", 3).build()?;
     cluster.start_all()?;
     cluster.is_whole("at birth")?;
@@ -100,7 +100,7 @@ fn damaged_data_is_filled_again() -> Result<()> {
 /// S6 S21: etcd files that e2d has no permission to read, such as another user's, do not count as corrupt. Nothing is
 /// quarantined, the status names the file, and the member resumes with the same ID once the permissions are fixed.
 #[test]
-fn data_that_may_not_be_read_is_not_damaged() -> Result<()> {
+fn permission_error_is_not_treated_as_corruption() -> Result<()> {
     let mut cluster = Setup::new("forbidden", 3).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
@@ -122,7 +122,7 @@ fn data_that_may_not_be_read_is_not_damaged() -> Result<()> {
 
 /// S6 S21: if the only copy of the data is corrupt, e2d leaves it in place and reports `DataCorrupt`.
 #[test]
-fn the_only_data_is_kept_however_damaged() -> Result<()> {
+fn corrupt_data_of_a_single_node_is_kept() -> Result<()> {
     let mut cluster = Setup::new("only_data", 1).build()?;
     cluster.start(1)?;
     cluster.is_whole("at birth")?;
@@ -138,7 +138,7 @@ fn the_only_data_is_kept_however_damaged() -> Result<()> {
 
 /// S3 S11: a disk that is rolled back to an older copy never runs under its old member ID.
 #[test]
-fn a_disk_that_went_back_is_somebody_else() -> Result<()> {
+fn rolled_back_disk_rejoins_as_a_new_member() -> Result<()> {
     let mut cluster = Setup::new("went_back", 3).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
@@ -165,7 +165,7 @@ fn a_disk_that_went_back_is_somebody_else() -> Result<()> {
 /// S3 S6 S21: a single node's disk is rolled back to a copy that is older than its backups. e2d neither serves nor
 /// discards that data. Once an operator moves it away, the backups are restored.
 #[test]
-fn a_lone_disk_that_is_older_than_its_store_waits_for_a_person() -> Result<()> {
+fn single_disk_older_than_its_backups_waits_for_an_operator() -> Result<()> {
     let mut cluster = Setup::new("older_than_store", 1).build()?;
     cluster.start(1)?;
     cluster.is_whole("at birth")?;
@@ -195,7 +195,7 @@ fn a_lone_disk_that_is_older_than_its_store_waits_for_a_person() -> Result<()> {
 /// S3 S6 S21: two of three disks, enough for a quorum, are rolled back to older copies. Their startup check with the
 /// third node detects that, so they never serve stale data. The cluster recovers when one of the current disks returns.
 #[test]
-fn two_disks_that_went_back_are_no_quorum() -> Result<()> {
+fn two_rolled_back_disks_do_not_form_a_quorum() -> Result<()> {
     let mut cluster = Setup::new("two_went_back", 3).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
@@ -239,7 +239,7 @@ fn two_disks_that_went_back_are_no_quorum() -> Result<()> {
 /// S1 S11: a clone of a machine's disk boots on another machine before the original does. The clone starts no etcd, and
 /// the original keeps its member ID.
 #[test]
-fn a_copy_that_starts_first_is_not_the_member() -> Result<()> {
+fn cloned_disk_that_boots_first_starts_no_etcd() -> Result<()> {
     let mut cluster = Setup::new("copy_first", 3).spares(1).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
@@ -266,7 +266,7 @@ fn a_copy_that_starts_first_is_not_the_member() -> Result<()> {
 
 /// S1 S11: a clone of a machine's disk on another machine starts no second etcd, and does not disturb the original.
 #[test]
-fn a_cloned_machine_is_not_two_members() -> Result<()> {
+fn cloned_disk_does_not_duplicate_a_running_member() -> Result<()> {
     let mut cluster = Setup::new("cloned", 3).spares(1).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;

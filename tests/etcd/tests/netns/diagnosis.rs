@@ -47,7 +47,7 @@ fn add_source_address(cluster: &Cluster, n: u8) -> Result<String> {
 
 /// S21
 #[test]
-fn a_source_address_that_is_missing_from_the_sans_is_named() -> Result<()> {
+fn source_address_missing_from_the_sans_is_diagnosed() -> Result<()> {
     for version in EtcdVersion::covered()? {
         let mut cluster = Setup::new("source_address", 3).version(version).with_keys().build()?;
         let sources = cluster.all().map(|n| add_source_address(&cluster, n)).collect::<Result<Vec<_>>>()?;
@@ -81,7 +81,7 @@ fn a_source_address_that_is_missing_from_the_sans_is_named() -> Result<()> {
 
 /// S21
 #[test]
-fn a_peer_certificate_of_another_ca_is_named_on_both_sides() -> Result<()> {
+fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
     let mut cluster = Setup::new("other_ca", 3).with_keys().spares(1).silence("5m").build()?;
     cluster.other_keys(4)?;
     cluster.flags(1, &["--name", "first"]);
@@ -104,7 +104,7 @@ fn a_peer_certificate_of_another_ca_is_named_on_both_sides() -> Result<()> {
 
 /// S21
 #[test]
-fn a_single_node_with_a_full_disk_is_told_to_free_space() -> Result<()> {
+fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     let mut cluster = Setup::new("single_full_disk", 1).build()?;
     cluster.mount_small(1, "n1", "200m", &[])?;
     cluster.start(1)?;

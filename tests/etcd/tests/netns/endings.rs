@@ -23,7 +23,7 @@ fn replace_all(cluster: &mut Cluster) -> Result<()> {
 /// T7 S3 S9 S14: a cluster that is paused under writes loses none of them, whether it resumes from its disks or, after
 /// they are wiped, from the store.
 #[test]
-fn a_pause_keeps_everything() -> Result<()> {
+fn pause_and_resume_lose_no_writes() -> Result<()> {
     let mut cluster = Setup::new("paused", 3).archives_every("1h").build()?;
     cluster.start_all()?;
     let born = cluster.is_whole("at birth")?;
@@ -67,7 +67,7 @@ fn lose_two(cluster: &mut Cluster) -> Result<()> {
 /// S3: with `--quorum-loss-policy auto`, the loss of two of three disks needs no operator, and the survivor preserves
 /// every acknowledged write.
 #[test]
-fn two_lost_disks_of_three_lose_nothing() -> Result<()> {
+fn automatic_quorum_recovery_loses_no_writes() -> Result<()> {
     let mut cluster = Setup::new("two_lost", 3).archives_every("1h").build()?;
     for n in cluster.all() {
         cluster.flags(n, &["--quorum-loss-policy", "auto", "--delta-interval", "0"]);
@@ -80,7 +80,7 @@ fn two_lost_disks_of_three_lose_nothing() -> Result<()> {
 
 /// S3 S21: after two of three disks are lost, an operator follows the quorum loss runbook, and no write is lost.
 #[test]
-fn a_lost_majority_is_recovered_by_order() -> Result<()> {
+fn operator_recovers_from_quorum_loss() -> Result<()> {
     let mut cluster = Setup::new("recovered", 3).archives_every("1h").build()?;
     lose_two(&mut cluster)?;
     cluster.tells("`e2d recover` rebuilds")?;
@@ -101,7 +101,7 @@ fn a_lost_majority_is_recovered_by_order() -> Result<()> {
 
 /// S3 S21: a cluster without a backup store recovers from quorum loss once its nodes are restarted with one.
 #[test]
-fn a_lost_majority_without_a_store_is_given_one() -> Result<()> {
+fn quorum_loss_without_a_store_is_recovered_after_adding_one() -> Result<()> {
     let mut cluster = Setup::new("given_a_store", 3).store(Store::None).archives_every("1h").build()?;
     lose_two(&mut cluster)?;
     cluster.tells("restart all nodes with a backup store")?;
@@ -123,7 +123,7 @@ fn a_lost_majority_without_a_store_is_given_one() -> Result<()> {
 /// S9 S14: a point-in-time restore keeps the writes from before that time and bumps the revision. Inspecting the
 /// backups first does not affect the cluster.
 #[test]
-fn a_cluster_goes_back() -> Result<()> {
+fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
     let mut cluster = Setup::new("goes_back", 3).archives_every("1h").build()?;
     cluster.start_all()?;
     cluster.is_whole("at birth")?;

@@ -88,7 +88,7 @@ fn three_nodes_under_every_fault() -> Result<()> {
 /// S6 S12: a member is not removed while either gossip or etcd reaches it, even past the failure timeout. The cases are
 /// a partition from the leader only, a blocked etcd peer port, and a blocked gossip port.
 #[test]
-fn who_is_heard_by_somebody_is_not_evicted() -> Result<()> {
+fn member_reachable_by_gossip_or_raft_is_not_removed() -> Result<()> {
     let mut cluster = Setup::new("heard", 3).version(EtcdVersion::of_long_stories()?).build()?;
     cluster.start_all()?;
     let born = cluster.is_whole("at birth")?;
@@ -120,7 +120,7 @@ fn who_is_heard_by_somebody_is_not_evicted() -> Result<()> {
 /// S3 S4 S8 S9 S10 S11 S13: two of five machines at a time are killed, partitioned or wiped. The other three keep
 /// serving, no acknowledged write is lost, and the cluster heals without an operator.
 #[test]
-fn five_nodes_with_two_killed() -> Result<()> {
+fn five_nodes_survive_two_failures() -> Result<()> {
     let mut cluster = Setup::new("five", 5).version(EtcdVersion::of_long_stories()?).build()?;
     cluster.start_all()?;
     let born = cluster.is_whole("at birth")?;

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// S22: if the etcd binary is missing, not executable or unsupported, `e2d run` exits with 78 and reports what to
 /// install.
 #[test]
-fn a_wrong_etcd_is_refused() -> Result<()> {
+fn unusable_etcd_binary_is_refused() -> Result<()> {
     let mut cluster = Setup::new("wrong_etcd", 1).build()?;
     let folder = cluster.folder().join("bin");
     let etcd = folder.join("etcd");
@@ -32,7 +32,7 @@ fn a_wrong_etcd_is_refused() -> Result<()> {
 /// expired CA, valid only for clients, or does not match its key. So it does for a peer certificate with another
 /// machine's SAN. A server certificate with another SAN only causes a warning, because clients may use that name.
 #[test]
-fn wrong_certificates_are_refused() -> Result<()> {
+fn invalid_certificates_are_refused() -> Result<()> {
     let mut cluster = Setup::new("wrong_certificates", 1).with_keys().spares(1).build()?;
     cluster.other_keys(2)?;
     for file in ["peer", "server"] {
@@ -71,7 +71,7 @@ fn wrong_certificates_are_refused() -> Result<()> {
 /// S13 S22: if the clock is earlier than the certificates' validity, as it may be just after boot, e2d exits with 75 so
 /// that it is restarted until the clock is set.
 #[test]
-fn a_clock_behind_the_certificates_may_be_set() -> Result<()> {
+fn not_yet_valid_certificate_is_a_temporary_failure() -> Result<()> {
     let mut cluster = Setup::new("early", 1).with_keys().build()?;
     cluster.clocks()?;
     cluster.set_clock(1, -86_400)?;
@@ -88,7 +88,7 @@ fn a_clock_behind_the_certificates_may_be_set() -> Result<()> {
 /// S18 S22: if one of three members has an expired certificate, only that node refuses to start. The others serve, and
 /// it resumes with the same member ID once its certificate is valid.
 #[test]
-fn a_wrong_certificate_stops_its_own_machine_alone() -> Result<()> {
+fn expired_certificate_stops_only_its_own_node() -> Result<()> {
     let mut cluster = Setup::new("one_wrong_certificate", 3).with_keys().build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
@@ -106,7 +106,7 @@ fn a_wrong_certificate_stops_its_own_machine_alone() -> Result<()> {
 /// nor removes a member, although a restarted etcd cannot reach its peers. After renewal, the same members continue
 /// without a restart.
 #[test]
-fn certificates_that_expire_are_renewed_without_a_stop() -> Result<()> {
+fn expired_certificates_are_renewed_without_a_restart() -> Result<()> {
     let mut cluster = Setup::new("expiring", 3).with_keys().build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
@@ -156,7 +156,7 @@ fn refused(cluster: &mut Cluster, code: &str, why: &str) -> Result<()> {
 /// S3 S17 S21: a full or read-only store stops only the backups, and a crashed etcd still restarts. The status reports
 /// the error, and backups resume automatically.
 #[test]
-fn a_store_that_takes_nothing_stops_no_etcd() -> Result<()> {
+fn full_or_read_only_store_does_not_stop_etcd() -> Result<()> {
     let mut cluster = Setup::new("full_store", 1).build()?;
     cluster.mount_small(1, "store", "1m", &BOUND_BY_MODES)?;
     cluster.start(1)?;
@@ -198,7 +198,7 @@ fn another_backup(cluster: &Cluster) -> Result<()> {
 /// S3 S21: a member whose data disk is full stops and reports why, while the others serve. It resumes automatically,
 /// with the same member ID, once space is freed.
 #[test]
-fn a_full_data_disk_heals_when_there_is_room() -> Result<()> {
+fn member_with_a_full_disk_resumes_when_space_is_freed() -> Result<()> {
     let mut cluster = Setup::new("full_disk", 3).build()?;
     cluster.mount_small(3, "n3", "400m", &[])?;
     cluster.start_all()?;
@@ -222,7 +222,7 @@ fn a_full_data_disk_heals_when_there_is_room() -> Result<()> {
 /// S3 S13 S21: a new disk is first too small for the database, and then too small for the restore tool's output. The
 /// status reports the shortage, and the restore proceeds automatically once there is enough space.
 #[test]
-fn a_restore_waits_for_room() -> Result<()> {
+fn restore_waits_for_disk_space() -> Result<()> {
     let mut cluster = Setup::new("no_room", 1).build()?;
     cluster.start(1)?;
     let before = cluster.is_whole("at birth")?;
@@ -244,7 +244,7 @@ fn a_restore_waits_for_room() -> Result<()> {
 
 /// S3 S22: e2d refuses a read-only data directory, names it in the error, and leaves its contents unchanged.
 #[test]
-fn a_data_disk_that_may_only_be_read_is_refused() -> Result<()> {
+fn read_only_data_directory_is_refused() -> Result<()> {
     let mut cluster = Setup::new("read_only", 3).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;
@@ -297,7 +297,7 @@ fn unmounted_disks_are_not_empty_disks() -> Result<()> {
 /// S3 S6 S21: while the path in `--data-disk` does not exist, e2d starts, creates and discards nothing, and logs why.
 /// The member resumes with the same ID once the path appears.
 #[test]
-fn a_data_disk_that_is_named_is_waited_for() -> Result<()> {
+fn startup_waits_for_the_configured_data_disk() -> Result<()> {
     let mut cluster = Setup::new("named_disk", 3).build()?;
     let (disk, mark) = (cluster.disk(3).to_owned(), cluster.folder().join("mark"));
     fs_err::write(&mark, "")?;
@@ -326,7 +326,7 @@ fn a_data_disk_that_is_named_is_waited_for() -> Result<()> {
 /// S3 S21: `--data-disk` names a device, but `/dev` has no block devices, as under the systemd unit. e2d waits until
 /// that device is mounted, and does not accept another one.
 #[test]
-fn a_data_disk_is_known_without_its_node() -> Result<()> {
+fn data_disk_is_identified_without_its_device_node() -> Result<()> {
     let mut cluster = Setup::new("device", 1).build()?;
     let (disk, other) = (cluster.device("disk")?, cluster.device("other")?);
     let waiting = "DataDiskMissing";

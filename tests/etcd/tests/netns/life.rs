@@ -36,7 +36,7 @@ fn etcd_outlives_its_e2d() -> Result<()> {
 /// S3 S4: on SIGTERM, a leader transfers leadership, stops its etcd gracefully and exits with 0. It restarts with the
 /// same member ID.
 #[test]
-fn a_leader_that_stops_hands_over() -> Result<()> {
+fn stopping_leader_transfers_leadership() -> Result<()> {
     let mut cluster = Setup::new("hand_over", 3).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("at birth")?;

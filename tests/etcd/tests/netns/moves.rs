@@ -35,7 +35,7 @@ fn keys(printed: &str) -> Result<Vec<Value>> {
 /// e2d starts on their disks. They keep their member IDs, take e2d's member names, lose no writes, and are adopted as a
 /// new lineage.
 #[test]
-fn the_disks_of_the_program_before_go_on() -> Result<()> {
+fn go_e2d_data_directories_are_adopted() -> Result<()> {
     let mut cluster = Setup::new("old_disks", 3).version(EtcdVersion::V3_4).with_keys().build()?;
     leave_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
     let mut plain = cluster.start_plain()?;
@@ -85,7 +85,7 @@ fn holds_everything(cluster: &Cluster) -> Result<()> {
 /// S1 S2 S7 S9 S19: three empty machines with the original CA key run with `--import`. One converts the encrypted Go
 /// e2d backup in the bucket, all restore from it, and no etcd key is missing. The converted snapshot is encrypted too.
 #[test]
-fn three_nodes_begin_with_the_last_backup_of_the_program_before() -> Result<()> {
+fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
     let authority = old("ca.key");
     let mut cluster =
         Setup::new("old_backup", 3).store(Store::Bucket).with_keys_of(Utf8Path::new(&authority)).build()?;
@@ -116,7 +116,7 @@ fn three_nodes_begin_with_the_last_backup_of_the_program_before() -> Result<()> 
 /// S2 S7 S9 S21: an operator follows the migration guide to import a Go e2d backup, and then to export one for a
 /// rollback.
 #[test]
-fn a_cluster_moves_over_and_back_by_hand() -> Result<()> {
+fn manual_migration_and_rollback_follow_the_guide() -> Result<()> {
     let mut cluster = Setup::new("by_hand", 3).archives_every("1h").build()?;
     leave_backup(&cluster, |pointer| std::os::unix::fs::symlink(BACKUP, pointer))?;
     let (key, before) = (cluster.folder().join("ca.key"), cluster.folder().join("before"));

@@ -106,7 +106,7 @@ fn a_fenced_cluster_keeps_its_writes_and_continues_as_status_advises() -> Result
 }
 
 #[test]
-fn a_fenced_node_gives_up_its_writes_with_the_printed_command() -> Result<()> {
+fn fenced_node_discards_its_writes_with_the_printed_command() -> Result<()> {
     let (mut production, mut rehearsal) = production_and_rehearsal("given_up", 1)?;
     let restored = production.newest();
     take_over(&mut production, &mut rehearsal)?;
@@ -121,7 +121,7 @@ fn a_fenced_node_gives_up_its_writes_with_the_printed_command() -> Result<()> {
 }
 
 #[test]
-fn an_old_image_warns_while_the_store_is_down_and_is_then_fenced() -> Result<()> {
+fn old_disk_image_warns_while_the_store_is_down_and_is_then_fenced() -> Result<()> {
     let mut cluster = Setup::new("old_image", 1).build()?;
     cluster.start(1)?;
     cluster.is_whole("after bootstrap")?;

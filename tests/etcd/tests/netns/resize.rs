@@ -81,7 +81,7 @@ mod slow {
     }
 
     #[test]
-    fn released_nodes_block_a_resize_until_they_are_upgraded() -> Result<()> {
+    fn nodes_on_the_previous_release_block_a_resize() -> Result<()> {
         let mut cluster = single("resize_released", 3)?;
         cluster.e2d_from(3, Some(e2d_testkit::Parts::locate()?.released_e2d()?));
         (2..=3).try_for_each(|n| cluster.start(n))?;

@@ -12,7 +12,7 @@ const GROWTH_KB: u64 = 32 * 1024;
 /// S18: with TLS, etcd requires a trusted certificate from both clients and peers. A node with no keys, or with another
 /// CA's, sees no gossip peers, and no member sees it.
 #[test]
-fn a_stranger_meets_nobody() -> Result<()> {
+fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
     let mut cluster = Setup::new("stranger", 3).with_keys().spares(1).build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("with keys")?;
@@ -47,7 +47,7 @@ fn a_stranger_meets_nobody() -> Result<()> {
 /// S18: gossip over UDP and TCP is encrypted. Replaying it has no effect, either on the processes that received it or
 /// on restarted ones, so a powered-off node does not appear alive.
 #[test]
-fn a_tape_played_again_changes_nothing() -> Result<()> {
+fn replayed_gossip_has_no_effect() -> Result<()> {
     let mut cluster = Setup::new("tape", 3).with_keys().silence("5m").build()?;
     // Start capturing before the nodes start, to include their first handshakes.
     let recorder = cluster.record();
@@ -97,7 +97,7 @@ fn a_tape_played_again_changes_nothing() -> Result<()> {
 /// S18: the gossip key is rotated on three running nodes, one at a time: the new key is first accepted, then used, and
 /// then the old one is dropped. No node ever loses a peer, and afterwards a node with only the old key sees no peers.
 #[test]
-fn keys_of_gossip_are_changed_while_all_run() -> Result<()> {
+fn gossip_key_is_rotated_without_downtime() -> Result<()> {
     let mut cluster = Setup::new("new_key", 3).with_keys().spares(1).build()?;
     let stranger = 4;
     let files = |n: u8| ["seals", "opens"].map(|name| cluster.folder().join(format!("{name}-{n}")));
@@ -152,7 +152,7 @@ fn keys_of_gossip_are_changed_while_all_run() -> Result<()> {
 /// S18 S22: ten seconds of garbage and oversized messages on the gossip ports, over UDP and TCP, leave the cluster
 /// healthy and e2d's memory bounded.
 #[test]
-fn garbage_costs_bounded_memory() -> Result<()> {
+fn garbage_on_the_gossip_port_uses_bounded_memory() -> Result<()> {
     let mut cluster = Setup::new("garbage", 3).with_keys().build()?;
     cluster.start_all()?;
     let members = cluster.is_whole("with keys")?;

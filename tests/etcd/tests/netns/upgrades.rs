@@ -85,7 +85,7 @@ mod slow {
 
     /// The released e2d is replaced one node at a time, and then etcd through new images.
     #[test]
-    fn released_nodes_and_old_images_are_replaced() -> Result<()> {
+    fn previous_e2d_release_and_old_etcd_images_are_replaced() -> Result<()> {
         let mut cluster = Setup::new("upgrade_images", 3).version(V3_5).silence("2m").build()?;
         for n in cluster.all() {
             cluster.e2d_from(n, Some(Parts::locate()?.released_e2d()?));

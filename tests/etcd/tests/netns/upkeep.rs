@@ -9,13 +9,13 @@ use std::time::Duration;
 /// S21: history fills the quota, so etcd raises NOSPACE and rejects writes. e2d recovers without an operator: no
 /// acknowledged write is lost, writes resume, and no alarm remains.
 #[test]
-fn an_etcd_out_of_space_takes_writes_again() -> Result<()> {
+fn nospace_alarm_is_cleared_automatically() -> Result<()> {
     fills_up(EtcdVersion::V3_6)
 }
 
 /// NOSPACE recovery also works on the oldest supported etcd.
 #[test]
-fn an_etcd_3_4_out_of_space_takes_writes_again() -> Result<()> {
+fn nospace_alarm_is_cleared_on_etcd_3_4() -> Result<()> {
     fills_up(EtcdVersion::V3_4)
 }
 
@@ -51,13 +51,13 @@ fn fills_up(version: EtcdVersion) -> Result<()> {
 /// S4 S5: members whose databases are mostly free space are defragmented one at a time, and none while a member is
 /// down. The leader transfers leadership before its turn.
 #[test]
-fn members_are_defragmented_one_after_the_other() -> Result<()> {
+fn members_are_defragmented_one_at_a_time() -> Result<()> {
     has_holes(EtcdVersion::V3_6)
 }
 
 /// Defragmentation also works on the oldest supported etcd, without TLS.
 #[test]
-fn members_of_etcd_3_4_are_defragmented_one_after_the_other() -> Result<()> {
+fn members_are_defragmented_one_at_a_time_on_etcd_3_4() -> Result<()> {
     has_holes(EtcdVersion::V3_4)
 }
 

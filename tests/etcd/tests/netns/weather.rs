@@ -91,7 +91,7 @@ fn two_leaders_record(cluster: &mut Cluster) -> Result<()> {
 /// second cluster is bootstrapped, etcd keeps serving, and deltas resume after each fault. When all machines are then
 /// lost, only the last two seconds of writes may be missing.
 #[test]
-fn a_bad_line_to_the_bucket_loses_nothing() -> Result<()> {
+fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
     let mut cluster = Setup::new("bad_line", 3).store(Store::Bucket).silence("30s").spares(2).build()?;
     let empty = cluster.bucket_as_it_is(4)?;
     hide(&mut cluster, empty.address())?;

@@ -15,7 +15,7 @@ const GUIDE: &str = include_str!("../../../../docs/kubernetes/controllers.md");
 
 /// The guide's local control plane example works, and reports progress although standard error is a pipe.
 #[test]
-fn the_readme_can_be_typed() -> Result<()> {
+fn the_guides_local_example_works() -> Result<()> {
     let laptop = Laptop::new("readme")?;
     let up = "control-plane local up --controllers 3";
     let block = blocks(GUIDE).into_iter().find(|block| block.contains(up)).context("it says nothing of it")?;
@@ -35,7 +35,7 @@ fn the_readme_can_be_typed() -> Result<()> {
 /// S13, S7: the API stays available when one of three controllers is killed with its disk and replaced. The objects
 /// then survive stopping and starting the whole control plane.
 #[test]
-fn an_api_outlives_its_controllers() -> Result<()> {
+fn objects_survive_controller_replacement_and_shutdown() -> Result<()> {
     let laptop = Laptop::new("controllers")?;
     laptop.up(3)?;
     laptop.kubectl(&["get", "namespaces"])?;
@@ -81,7 +81,7 @@ fn an_api_outlives_its_controllers() -> Result<()> {
 /// S13, S18: controllers are killed one at a time and then two at once, one is frozen, and one is partitioned. Writes
 /// succeed after each fault, and every controller recovers automatically.
 #[test]
-fn an_api_goes_on_without_a_controller() -> Result<()> {
+fn the_api_survives_killed_frozen_and_partitioned_controllers() -> Result<()> {
     let laptop = Laptop::new("disturbed")?;
     laptop.up(3)?;
     let caller = Caller::start(&laptop)?;
@@ -153,7 +153,7 @@ fn ask(laptop: &Laptop, folder: &Utf8Path, question: &str, vouches: bool) -> Res
 /// S19: a Secret is encrypted in etcd, its value is not in the audit log, and anonymous clients can read only the
 /// health endpoint.
 #[test]
-fn secrets_stay_secret() -> Result<()> {
+fn secrets_are_encrypted_unlogged_and_need_authentication() -> Result<()> {
     let laptop = Laptop::new("secrets")?.of_anybody()?;
     laptop.up(1)?;
     laptop.kubectl(&["create", "secret", "generic", "quiet", "--from-literal=word=abracadabra"])?;

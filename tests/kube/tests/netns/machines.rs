@@ -112,7 +112,7 @@ fn kill_after(machine: &Machine, step: &str) -> Result<()> {
 /// S13, S19: `boot` resumes after being killed at each step, and a further run changes nothing. The controller then
 /// runs Pods, and its kubelet can read only what they need.
 #[test]
-fn a_machine_becomes_a_controller() -> Result<()> {
+fn boot_resumes_after_kills_and_yields_a_working_controller() -> Result<()> {
     let machine = told("machine", Timestamp::now())?;
     let forwards = machine.said("cat", &["/proc/sys/net/ipv4/ip_forward"])?;
     ensure!(forwards == "1\n", "{forwards}");
@@ -279,7 +279,7 @@ fn refusal(machine: &Machine) -> Result<(i32, String)> {
 
 /// S22: `boot` stops at the first error and reports its cause.
 #[test]
-fn what_keeps_a_machine_from_booting_is_named() -> Result<()> {
+fn a_failed_boot_reports_its_cause() -> Result<()> {
     let machine = told("refusals", Timestamp::now())?;
     let expect = |code: i32, words: &[&str]| {
         let (ended, said) = refusal(&machine)?;
@@ -362,7 +362,7 @@ const SLOW: &str = "mkfifo /run/door; mkdir -p /run/systemd/system/kube-schedule
 /// S19: each certificate authenticates only to the server that it is meant for, and grants only its component's
 /// permissions. Users authenticate with IAM instead.
 #[test]
-fn each_certificate_is_good_for_its_use_alone() -> Result<()> {
+fn each_certificate_grants_only_its_intended_access() -> Result<()> {
     let days = |days: i64| SignedDuration::from_hours(24 * days);
     let machine = told("leaves", Timestamp::now() - days(1000))?;
     machine.said("systemctl", &["start", "control-plane-boot"])?;

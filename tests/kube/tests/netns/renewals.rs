@@ -225,7 +225,7 @@ fn renew_all(folder: &Utf8Path) -> Result<()> {
 /// S13: renewing all certificates ten times fails no request and closes no connection. Afterwards each server presents
 /// its latest certificate.
 #[test]
-fn nobody_notices_a_renewal() -> Result<()> {
+fn certificate_renewal_fails_no_requests() -> Result<()> {
     let laptop = Laptop::new("renewals")?;
     laptop.up(1)?;
     let folder = laptop.place().disk(1).join("etc/kubernetes");

@@ -32,7 +32,7 @@ fn managers_and_schedulers(laptop: &Laptop) -> Result<BTreeSet<u32>> {
 /// S7, S9: after a restore, watchers converge on the restored state and no revision is reused. They also recover from a
 /// pause. An API server that kept its old cache would report ready but serve stale data permanently.
 #[test]
-fn who_watches_learns_of_a_restore() -> Result<()> {
+fn watchers_converge_after_a_restore() -> Result<()> {
     let laptop = Laptop::new("restores")?;
     laptop.up(3)?;
     let make = |name: &str| laptop.kubectl(&["create", "configmap", name]);

@@ -102,7 +102,7 @@ const LEASE: &str = "{apiVersion: coordination.k8s.io/v1, kind: Lease, metadata:
 /// S13: all three controllers get an invalid e2d setting at once. The first to restart fails, and the rollout stops
 /// there. The same cluster then serves the checks of a bad encryption key and of API server failover.
 #[test]
-fn what_one_does_not_survive_goes_no_further() -> Result<()> {
+fn a_bad_setting_stops_the_rollout_at_one_controller() -> Result<()> {
     const ARGUMENTS: &str = "/etc/kubernetes/boot.env";
     let mut machines = Machine::start_all("nonsense", 4)?;
     let worker = machines.pop().context("no machine for the worker")?;
@@ -184,7 +184,7 @@ fn a_bad_encryption_key_stops_at_one_api_server(machines: &[Machine]) -> Result<
 /// S13: three controllers boot and run Pods. Each step of a CA rotation is then started on all three at once, and
 /// restarts one controller at a time.
 #[test]
-fn controllers_change_one_after_the_other() -> Result<()> {
+fn ca_rotation_restarts_one_controller_at_a_time() -> Result<()> {
     let machines = told_all("rollouts", 3, Timestamp::now())?;
     let begun = Instant::now();
     boot(&machines)?;

@@ -40,7 +40,7 @@ fn issue_all(folder: &Utf8Path, at: Timestamp) -> Result<()> {
 
 /// S13: the runbook recovers a controller whose certificates have expired.
 #[test]
-fn certificates_that_have_ended_are_replaced() -> Result<()> {
+fn the_runbook_replaces_expired_certificates() -> Result<()> {
     let days = |days: i64| SignedDuration::from_hours(24 * days);
     let machine = told("expired", Timestamp::now() - days(1000))?;
     machine.said("systemctl", &["start", "control-plane-boot"])?;
@@ -76,7 +76,7 @@ fn certificates_that_have_ended_are_replaced() -> Result<()> {
 
 /// S13: the runbooks restore a lost CA key from its backup, and rotate the CAs if no copy is left.
 #[test]
-fn authorities_are_replaced() -> Result<()> {
+fn the_runbooks_restore_a_ca_key_and_rotate_the_cas() -> Result<()> {
     let machine = told("authorities", Timestamp::now())?;
     let [rotate, boot, reissue, look, ..] = blocks(NEW)[..] else { anyhow::bail!("{NEW}") };
     machine.types(boot, &[])?;
@@ -138,7 +138,7 @@ fn authorities_are_replaced() -> Result<()> {
 
 /// S13: during an encryption key rotation, Secrets stay readable with the old key until all are rewritten.
 #[test]
-fn the_key_of_secrets_is_replaced() -> Result<()> {
+fn the_runbook_rotates_the_secret_encryption_key() -> Result<()> {
     let machine = told("secrets", Timestamp::now())?;
     let [_, boot, .., add, rewrite] = blocks(NEW)[..] else { anyhow::bail!("{NEW}") };
     machine.types(boot, &[])?;

@@ -4,7 +4,7 @@ use crate::project::{ENVIRONMENT, Project, ids, launch_data, properties, user_da
 use serde_json::{Value, json};
 
 #[test]
-fn each_controller_has_one_interface_and_a_group_that_updates_leave_alone() {
+fn each_controller_has_one_eni_and_an_asg_without_an_update_policy() {
     for count in [1, 3, 5] {
         let template = Project::new().with("cluster.controller_count", count).template();
         let groups = ids(&template, "AWS::AutoScaling::AutoScalingGroup");

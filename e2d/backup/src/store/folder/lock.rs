@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[test]
-    fn a_second_holder_waits_and_then_says_so() {
+    fn second_acquire_times_out_while_the_lock_is_held() {
         let folder = tempfile::tempdir().unwrap();
         let state = state(&folder);
         let held = acquire(&state, PATIENCE).unwrap();
@@ -90,7 +90,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lock_on_a_file_that_was_removed_is_no_lock() {
+    fn lock_on_a_deleted_file_is_not_current() {
         let folder = tempfile::tempdir().unwrap();
         let state = state(&folder);
         let held = acquire(&state, PATIENCE).unwrap();

@@ -64,7 +64,7 @@ mod tests {
 
     /// S2: an unmounted share is not an empty store.
     #[test]
-    fn a_listed_mount_point_with_nothing_on_it_is_missing() {
+    fn unmounted_fstab_entry_is_detected() {
         let root = "22 1 254:0 / / rw - ext4 /dev/vda rw\n";
         assert_eq!(ask(root, "/mnt/backup").as_deref(), Some("/mnt/backup"));
         assert_eq!(ask(root, "/mnt/backup/deep/er").as_deref(), Some("/mnt/backup"));
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mounted_one_is_not() {
+    fn mounted_fstab_entry_is_accepted() {
         let both = "22 1 254:0 / / rw - ext4 /dev/vda rw\n40 22 0:5 / /mnt/backup rw - nfs4 nas:/b rw\n\
             41 22 0:6 / /mnt/my\\040share rw - nfs4 nas:/c rw\n";
         assert_eq!((ask(both, "/mnt/backup/x"), ask(both, "/mnt/my share")), (None, None));

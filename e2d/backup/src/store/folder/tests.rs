@@ -45,7 +45,7 @@ fn all(errors: &[StoreError], count: usize, disposition: Disposition) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn the_contract_holds_for_two_stores_on_one_folder() {
+async fn two_handles_on_one_directory_pass_the_conformance_suite() {
     let mut scenes = vec![];
     contract::check(|| {
         let scene = scene();
@@ -60,7 +60,7 @@ async fn the_contract_holds_for_two_stores_on_one_folder() {
 
 /// S2: a configured directory that does not exist is not an empty store.
 #[tokio::test]
-async fn a_missing_folder_is_unreachable_and_not_made() {
+async fn missing_directory_is_unreachable_and_not_created() {
     let scene = scene();
     let store = FolderStore::new(scene.root.join("share"), Base::MustExist);
     let errors = errors(&store, "lineage").await;
@@ -71,7 +71,7 @@ async fn a_missing_folder_is_unreachable_and_not_made() {
 }
 
 #[tokio::test]
-async fn the_default_folder_is_made_but_not_what_is_above_it() {
+async fn default_directory_is_created_but_not_its_parent() {
     let scene = scene();
     let store = FolderStore::new(scene.root.join("store"), Base::Create);
     assert_eq!(store.get(&key("lineage"), 9).await.unwrap(), None);
@@ -83,7 +83,7 @@ async fn the_default_folder_is_made_but_not_what_is_above_it() {
 
 /// S2: an empty mount point is not an empty store.
 #[tokio::test]
-async fn a_folder_whose_mount_is_missing_is_unreachable() {
+async fn unmounted_directory_is_unreachable() {
     let mut scene = scene();
     let table = scene.root.join("../fstab");
     fs::write(&table, format!("nas:/b {} nfs4 rw 0 0\n", scene.root)).unwrap();
@@ -98,7 +98,7 @@ async fn a_folder_whose_mount_is_missing_is_unreachable() {
 }
 
 #[tokio::test]
-async fn a_file_where_a_folder_should_be_is_malformed() {
+async fn wrong_file_type_is_malformed() {
     let scene = scene();
     fs::write(scene.root.join("file"), "x").unwrap();
     let on_file = errors(&FolderStore::new(scene.root.join("file"), Base::Create), "lineage").await;
@@ -118,7 +118,7 @@ async fn a_file_where_a_folder_should_be_is_malformed() {
 
 /// S22: no content of the directory can make the store read or write outside it.
 #[tokio::test]
-async fn links_are_never_followed() {
+async fn symlinks_are_never_followed() {
     let scene = scene();
     let outside = scene.root.join("../outside");
     fs::create_dir(&outside).unwrap();
@@ -147,7 +147,7 @@ async fn links_are_never_followed() {
 }
 
 #[test]
-fn the_systems_errors_mean_what_they_say() {
+fn os_errors_map_to_the_right_disposition() {
     use super::place::Trouble;
     use rustix::io::Errno;
     for (errno, disposition) in [
@@ -175,7 +175,7 @@ fn the_systems_errors_mean_what_they_say() {
 
 /// S19.
 #[tokio::test]
-async fn nobody_else_can_read_what_is_stored() {
+async fn files_and_directories_are_private_to_the_owner() {
     let scene = scene();
     scene.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
     scene.store.put_stream(&key("archives/1/d"), &mut b"x".as_slice()).await.unwrap();
@@ -187,7 +187,7 @@ async fn nobody_else_can_read_what_is_stored() {
 }
 
 #[tokio::test]
-async fn what_a_dead_writer_left_is_invisible_and_swept() {
+async fn crashed_writers_staged_file_is_unlisted_and_swept() {
     let scene = scene();
     scene.store.put(&key("lineage"), b"x", Condition::Absent).await.unwrap();
     let left = scene.root.join(STATE_FOLDER).join("00000000000000000000000000000001.part");
@@ -205,7 +205,7 @@ async fn what_a_dead_writer_left_is_invisible_and_swept() {
 
 /// Replacements and deletes take the lock. Creates do not need it.
 #[tokio::test]
-async fn nothing_is_replaced_or_deleted_under_somebody_elses_lock() {
+async fn replace_and_delete_wait_for_the_store_lock() {
     let mut scene = scene();
     let version = scene.store.put(&key("lineage"), b"one", Condition::Absent).await.unwrap();
     scene.store.location.patience = std::time::Duration::ZERO;
@@ -223,7 +223,7 @@ async fn nothing_is_replaced_or_deleted_under_somebody_elses_lock() {
 
 /// An unreadable directory is never silently omitted. Root can read everything, so as root this tests nothing.
 #[tokio::test]
-async fn a_forbidden_folder_fails_the_list() {
+async fn unreadable_directory_fails_the_listing() {
     let scene = scene();
     scene.store.put(&key("archives/1/m"), b"x", Condition::Absent).await.unwrap();
     let folder = scene.root.join("archives/1");
@@ -239,7 +239,7 @@ async fn a_forbidden_folder_fails_the_list() {
 
 /// A command run as root must not lock the daemon out. Only root can chown, so the test is skipped for other users.
 #[tokio::test]
-async fn what_root_makes_belongs_to_the_owner_of_the_folder() {
+async fn files_created_by_root_belong_to_the_directory_owner() {
     if !rustix::process::geteuid().is_root() {
         return;
     }
@@ -264,7 +264,7 @@ async fn what_root_makes_belongs_to_the_owner_of_the_folder() {
 /// S14: backups on etcd's disk leave the reserve free, even if free space shrinks during the write. Objects that the
 /// cluster needs are exempt.
 #[tokio::test]
-async fn what_fills_a_store_leaves_room_to_others() {
+async fn backups_respect_the_disk_reserve() {
     const MIB: u64 = 1 << 20;
     let mut scene = scene();
     // 16 MiB are free, of which 10 MiB are reserved.

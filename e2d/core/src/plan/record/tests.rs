@@ -86,13 +86,13 @@ fn written(world: &World) -> Vec<Recorded> {
 }
 
 #[test]
-fn what_the_record_says_already_is_not_written_again() {
+fn unchanged_member_list_is_not_rewritten() {
     assert_eq!(consider(&leader()), Verdict::Idle);
 }
 
 /// A member whose name has no node ID suffix has no node.
 #[test]
-fn a_member_is_the_disk_that_its_name_ends_with() {
+fn node_id_is_parsed_from_the_member_name() {
     let nodes: Vec<Option<NodeId>> =
         of(&leader(), &[member(3, "host-0000000000000033"), member(4, "etcd4"), member(5, "")])
             .into_iter()
@@ -104,7 +104,7 @@ fn a_member_is_the_disk_that_its_name_ends_with() {
 /// A learner has no name until it starts. The leader that added it knows its node, and other nodes read it from the
 /// stored member list.
 #[test]
-fn a_learner_is_the_disk_that_it_was_added_for() {
+fn unstarted_learner_maps_to_the_node_it_was_added_for() {
     let mut world = leader();
     world.sponsored.insert(MemberId(3), (NodeId(0x33), world.now));
     list(&mut world, vec![member(1, "host-0000000000000011"), member(3, "")]);
@@ -117,7 +117,7 @@ fn a_learner_is_the_disk_that_it_was_added_for() {
 
 /// A later proof that a member is gone relies on its machine details as they were first stored.
 #[test]
-fn the_machine_of_a_member_is_kept_as_it_was() {
+fn stored_machine_details_are_preserved() {
     let mut world = leader();
     let told = Word { machine: "m2".to_owned(), instance: Some("i-2".to_owned()), mounted: true, ..Word::default() };
     world.see_peer(NodeId(0x22), BootId(2), SocketAddr::from(([10, 0, 0, 2], 7980)), true, None);
@@ -134,7 +134,7 @@ fn the_machine_of_a_member_is_kept_as_it_was() {
 /// S1: etcd's member list must be read after the lineage version that it replaces, or a change between the two reads is
 /// lost.
 #[test]
-fn the_list_is_read_after_the_version_it_replaces() {
+fn member_list_older_than_the_store_poll_is_not_written() {
     let mut world = leader();
     list(&mut world, vec![member(1, "host-0000000000000011")]);
     assert_eq!(written(&world).len(), 1);
@@ -144,7 +144,7 @@ fn the_list_is_read_after_the_version_it_replaces() {
 
 /// A leader updates the member list only for its own claim, and only while the epoch is live.
 #[test]
-fn another_epoch_is_not_recorded() {
+fn member_list_is_written_only_for_the_own_live_epoch() {
     let mut world = leader();
     list(&mut world, vec![member(1, "host-0000000000000011")]);
     stored(&mut world).claim.nonce = Nonce(8);
@@ -156,7 +156,7 @@ fn another_epoch_is_not_recorded() {
 /// If the lineage object disappears while the cluster has quorum, the leader recreates it, on condition that it does
 /// not exist.
 #[test]
-fn a_vanished_object_is_put_back() {
+fn deleted_lineage_object_is_recreated() {
     let mut world = leader();
     world.store.as_mut().unwrap().value.lineage = None;
     let Verdict::Act(Action::WriteLineage { replaces: None, lineage }) = consider(&world) else {
@@ -170,7 +170,7 @@ fn a_vanished_object_is_put_back() {
 /// S3, S11: after a restore, etcd lists the initial members by name before they have run, so a name does not prove that
 /// a late member has started.
 #[test]
-fn a_restored_founder_has_run_when_it_was_seen_to() {
+fn restored_member_counts_as_started_only_once_observed() {
     let founder = |n: u64| crate::lineage::Founder {
         node: NodeId(n * 0x11),
         name: format!("host-{}", NodeId(n * 0x11)),

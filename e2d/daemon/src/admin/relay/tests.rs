@@ -72,7 +72,7 @@ fn a_large_reply_is_split() {
 }
 
 #[tokio::test]
-async fn an_older_peer_is_named() {
+async fn relaying_to_an_older_peer_fails_with_its_name() {
     let peer = Peer { name: "b-02".into(), accepts_relay: Some(false), ..Peer::default() };
     let status = sender::send(&GossipSession::default(), &peer, Call::default()).await.unwrap_err();
     assert_eq!(reason(&status), Some("PeerTooOld"));

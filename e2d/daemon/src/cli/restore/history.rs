@@ -181,13 +181,13 @@ mod tests {
     }
 
     #[test]
-    fn a_step_after_the_last_backup_is_found_with_the_current_time() {
+    fn clock_step_after_the_last_backup_is_detected() {
         assert_eq!(revision(&deltas([10, 15, 20 + 2 * HOUR]), 30, 40), Err(vec![2]));
         assert_eq!(revision(&deltas([10, 15, 20 + 2 * HOUR]), 12, 40), Ok(1));
     }
 
     #[test]
-    fn a_busy_cluster_shows_which_clock_was_wrong_after_the_future_has_passed() {
+    fn clock_ahead_on_a_busy_cluster_affects_only_that_period() {
         // One write a minute, and a clock that is two hours ahead from minute 100 to minute 299.
         let offset = |minute| if (100..300).contains(&minute) { 2 * HOUR } else { 0 };
         let backups = deltas((1..=1000).map(|minute| minute * 60 + offset(minute)));
@@ -197,14 +197,14 @@ mod tests {
     }
 
     #[test]
-    fn a_backup_dated_in_the_past_is_not_taken_for_an_early_one() {
+    fn backdated_backup_is_not_mistaken_for_an_early_one() {
         let backups = deltas([0, 10 * HOUR, 10 * HOUR + 60, 8 * HOUR, 11 * HOUR]);
         assert_eq!(revision(&backups, 10 * HOUR + 30, 12 * HOUR), Err(vec![2, 4]));
         assert_eq!(revision(&backups, 11 * HOUR, 12 * HOUR), Ok(5));
     }
 
     #[test]
-    fn drift_affects_only_the_overlap() {
+    fn drift_affects_only_the_overlapping_timestamps() {
         let backups = deltas((1..=100).chain(80..=200));
         assert_eq!(revision(&backups, 50, 201), Ok(50));
         assert!(revision(&backups, 79, 201).is_err());
@@ -212,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn a_misdated_snapshot_of_unchanged_data_is_no_obstacle() {
+    fn misdated_snapshot_of_unchanged_data_is_not_ambiguous() {
         let mut backups = deltas([10, 20 + 2 * HOUR]);
         let snapshot = Some((ArchiveId(e2d_core::id::Digest([1; 32])), 5));
         (backups[1].revision, backups[1].snapshot) = (Revision(1), snapshot);

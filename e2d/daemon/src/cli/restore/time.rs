@@ -51,7 +51,7 @@ mod tests {
     }
 
     #[test]
-    fn each_error_shows_a_value_that_works() {
+    fn parse_errors_suggest_a_valid_value() {
         for (text, example) in [
             ("yesterday", "5 minutes ago"),
             ("", "2026-11-22T03:00:00Z"),

@@ -276,7 +276,7 @@ mod tests {
 
     /// S22: both output formats report a truncated list.
     #[test]
-    fn archives_that_are_not_looked_at_are_counted() {
+    fn truncated_list_reports_the_skipped_snapshots() {
         let contents = Contents { left_out: 7, ..Contents::default() };
         let catalog =
             Catalog { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
@@ -288,7 +288,7 @@ mod tests {
 
     /// An ambiguous prefix lists the full ID of every match.
     #[test]
-    fn who_means_two_archives_is_told_both() {
+    fn ambiguous_prefix_lists_every_match() {
         let manifest = include_str!("../../../../backup/tests/data/golden/manifest-v1.json");
         let archive = |text: &str| e2d_backup::archive::Manifest::decode(text.as_bytes()).unwrap();
         let all = [archive(manifest), archive(&format!("{manifest} ")), archive(&format!("{manifest}  "))];

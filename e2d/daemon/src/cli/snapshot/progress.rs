@@ -139,7 +139,7 @@ mod tests {
     use std::cell::RefCell;
 
     #[tokio::test(start_paused = true)]
-    async fn whoever_waits_long_is_told_so() {
+    async fn slow_work_reports_progress_every_ten_seconds() {
         let told = RefCell::new(Vec::new());
         let say = |span: &str| told.borrow_mut().push(span.to_owned());
         with_progress(tokio::time::sleep(Duration::from_secs(9)), say).await;

@@ -227,7 +227,7 @@ mod tests {
 
     /// S15: the fixture was compacted at revision 8, so revisions up to 8 are incomplete.
     #[test]
-    fn what_was_compacted_is_not_stored() {
+    fn compacted_revisions_are_not_uploaded() {
         let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data/etcd-3.6/snap.db");
         let read_delta = |follows| read_delta(File::open(path).unwrap(), Revision(follows), usize::MAX);
         for follows in 1..8 {

@@ -42,7 +42,7 @@ mod tests {
 
     /// S17
     #[tokio::test(start_paused = true)]
-    async fn a_silent_store_is_given_up() {
+    async fn hung_write_times_out_and_retry_succeeds() {
         let store = MemoryStore::new();
         store.fail(Fault::Silent, 1);
         let mut outcomes = Vec::new();
@@ -55,7 +55,7 @@ mod tests {
 
     /// Losing a conditional write is not a failure.
     #[tokio::test]
-    async fn who_writes_second_is_overtaken() {
+    async fn second_conditional_write_is_a_conflict() {
         let store = MemoryStore::new();
         for is_first in [true, false] {
             let outcome = write_object(&store, b"an object", Condition::Absent).await;

@@ -263,7 +263,7 @@ mod tests {
 
     /// An unverifiable snapshot is replaced at most once per interval, even with clock skew.
     #[test]
-    fn an_interval_is_over_when_it_has_passed() {
+    fn interval_elapses_in_either_clock_direction() {
         let (now, hour) = (jiff::Timestamp::now(), Duration::from_hours(1));
         let minutes = |n: i64| jiff::SignedDuration::from_mins(n);
         for (then, over) in [(-59, false), (-61, true), (59, false), (61, true)] {
@@ -274,7 +274,7 @@ mod tests {
 
     /// Persistent damage must not cause a full upload every few minutes.
     #[test]
-    fn two_damaged_archives_are_enough_for_an_interval() {
+    fn two_damaged_snapshots_delay_the_next_by_an_interval() {
         let hour = Duration::from_hours(1);
         let damaged = |minutes: i64| {
             let manifest = include_bytes!("../../../../backup/tests/data/golden/manifest-v1.json");
@@ -289,7 +289,7 @@ mod tests {
 
     /// A snapshot upload times out whether it stalls midway or at completion, so etcd can release the snapshot.
     #[tokio::test(start_paused = true)]
-    async fn a_store_that_takes_nothing_is_given_up() {
+    async fn stalled_upload_times_out() {
         let store = MemoryStore::new();
         for (parts, message) in [(1_u32, "upload timed out after 660 s"), (100, "upload stalled for 60 s")] {
             store.fail(Fault::Silent, 1);
@@ -321,7 +321,7 @@ mod tests {
 
     /// An upload that ends early reports its own error, so the writer must not add a broken pipe error.
     #[tokio::test]
-    async fn what_is_taken_no_more_is_no_error() {
+    async fn write_chunk_returns_false_after_the_upload_ends() {
         let (mut sink, source) = tokio::io::duplex(1 << 20);
         assert_eq!(write_chunk(&mut sink, &[0], Duration::MAX).await, Ok(true));
         drop(source);

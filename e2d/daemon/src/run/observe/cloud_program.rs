@@ -164,7 +164,7 @@ mod tests {
 
     /// S6 S12: terminations are ignored unless this machine is reported as running.
     #[tokio::test]
-    async fn gone_is_believed_of_who_sees_this_machine_run() {
+    async fn gone_is_trusted_only_if_this_machine_is_running() {
         let scratch = tempfile::tempdir().unwrap();
         let dir = Utf8Path::from_path(scratch.path()).unwrap();
         let names = ["a", "b", "c"].map(str::to_owned).into();
@@ -179,7 +179,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_failure_quotes_its_cause_without_credentials() {
+    async fn failure_quotes_its_cause_without_credentials() {
         let scratch = tempfile::tempdir().unwrap();
         let script = "exec >&2; echo '+ login --fail hunter2'; echo 'Error: denied for token=hunter2'; \
             yes 'see --help' | head -n 20000; exit 3";

@@ -213,7 +213,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_hash_is_kept_for_as_long_as_its_process_runs() {
+    fn hash_is_discarded_when_the_etcd_process_changes() {
         let newest = Some(KvHash { revision: Revision(7), compacted: Revision(1), hash: 9 });
         for (pid, expected) in [(Some(1), newest), (Some(2), None), (None, None)] {
             let mut hash = Hash { pid: Some(1), newest, task: None };

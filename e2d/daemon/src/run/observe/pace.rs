@@ -26,7 +26,7 @@ mod tests {
     use e2d_core::observe::Policy;
 
     #[test]
-    fn a_waiting_node_backs_off_but_its_view_never_expires() {
+    fn waiting_node_backs_off_but_its_view_never_expires() {
         let (wanted, day) = (Duration::from_millis(500), Duration::from_hours(24));
         assert_eq!(
             (poll_interval(wanted, Duration::ZERO), listing_ttl(wanted, Duration::ZERO)),

@@ -81,7 +81,7 @@ mod tests {
     use e2d_core::reason::Reason;
 
     #[test]
-    fn a_wait_changes_with_its_code_or_subject_only() {
+    fn wait_summary_changes_only_with_code_or_subject() {
         let wait = |reason| summarize(&Line { decision: "promote", verdict: Verdict::Wait(reason) });
         let lag = |member, behind| wait(Reason::CatchingUp { member: MemberId(member), behind });
         assert_eq!(lag(1, 500), lag(1, 20));

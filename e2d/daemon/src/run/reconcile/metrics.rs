@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_crash_loop_ends_once_etcd_has_served() {
+    fn crash_loop_ends_once_etcd_has_served() {
         let failure = |count| Failure { count, at: Moment(100), message: String::new() };
         assert!(!is_crash_loop(&failure(2), None));
         assert!(is_crash_loop(&failure(3), None));

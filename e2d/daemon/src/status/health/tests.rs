@@ -162,7 +162,7 @@ fn impaired_redundancy_backups_or_repair_are_degraded() {
 }
 
 #[test]
-fn a_node_that_clients_cannot_use_is_unavailable() {
+fn node_that_cannot_serve_clients_is_unavailable() {
     let table = [
         ("no-reads wait=QuorumLost alone", "QuorumLost", "e2d recover"),
         ("no-reads wait=QuorumLost alone no-store", "QuorumLost", "e2d status"),

@@ -59,7 +59,7 @@ fn long_ec2_names_and_ipv6_fit_120_columns() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_old_picture_says_how_old_it_is() {
+async fn stale_status_reports_its_age() {
     let picture = Picture { status: leader(), ..Picture::default() };
     assert!(rendered(&picture.shown()).starts_with("healthy: "));
     tokio::time::advance(Duration::from_secs(42)).await;
@@ -68,7 +68,7 @@ async fn an_old_picture_says_how_old_it_is() {
 }
 
 #[test]
-fn the_newest_archive_is_shown_with_its_age() {
+fn latest_snapshot_is_shown_with_its_age() {
     let shown = |newest_age_seconds| {
         with_store(Store { newest_epoch: 2, newest_revision: 14, newest_age_seconds, ..Store::default() })
     };
@@ -78,7 +78,7 @@ fn the_newest_archive_is_shown_with_its_age() {
 
 /// S21: the status shows the current RPO, and the result and duration of the last restore drill.
 #[test]
-fn what_a_disaster_would_cost_is_shown() {
+fn backup_lag_and_drill_result_are_shown() {
     let lag = |lag_revisions, lag_seconds| with_store(Store { lag_revisions, lag_seconds, ..Store::default() });
     assert!(lag(Some(3), Some(1.25)).contains("lag: 3 revisions, 1.2 s\n"));
     assert!(lag(Some(0), Some(0.0)).contains("lacks nothing\n"));
@@ -92,7 +92,7 @@ fn what_a_disaster_would_cost_is_shown() {
 }
 
 #[test]
-fn archives_that_are_not_looked_at_are_counted() {
+fn snapshots_beyond_the_listing_limit_are_counted() {
     let shown = |left_out| with_store(Store { archives: 5000, left_out, ..Store::default() });
     assert!(shown(7).contains("7 older snapshots") && !shown(0).contains("older snapshots"));
 }

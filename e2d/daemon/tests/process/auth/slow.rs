@@ -53,7 +53,7 @@ fn replacement_pause_and_recovery_keep_authentication() -> Result<()> {
 }
 
 #[test]
-fn a_damaged_snapshot_does_not_fall_back_to_one_without_auth() -> Result<()> {
+fn damaged_snapshot_does_not_fall_back_to_one_without_auth() -> Result<()> {
     let mut cluster = Cluster::new("auth-fallback", EtcdVersion::V3_6, 1)?;
     protected(&mut cluster)?;
     lose(&mut cluster, 0)?;
@@ -71,7 +71,7 @@ fn a_damaged_snapshot_does_not_fall_back_to_one_without_auth() -> Result<()> {
 }
 
 #[test]
-fn a_restore_waits_for_the_right_password() -> Result<()> {
+fn restore_waits_for_the_right_password() -> Result<()> {
     let mut cluster = Cluster::new("auth-password", EtcdVersion::V3_6, 1)?;
     protected(&mut cluster)?;
     lose(&mut cluster, 0)?;
@@ -89,7 +89,7 @@ fn a_restore_waits_for_the_right_password() -> Result<()> {
 }
 
 #[test]
-fn the_peer_certificate_logs_in() -> Result<()> {
+fn peer_certificate_authenticates_to_etcd() -> Result<()> {
     let mut cluster = Cluster::new("auth-certificate", EtcdVersion::V3_6, 1)?;
     let tree = Tree::new(&beside(&cluster, "pki"))?;
     tree.leaves("n0", cluster.address(0), "none")?;

@@ -87,7 +87,7 @@ fn ten() -> Writer {
 }
 
 #[test]
-fn the_last_words_count() {
+fn last_entry_and_hard_state_are_read() {
     let wal = read_segments(&[(0, &ten().preallocated())]).unwrap();
     assert_eq!((wal.cluster, wal.member), (ClusterId(CLUSTER), MemberId(MEMBER)));
     assert_eq!(wal.last, Position { term: 2, index: 10 });
@@ -96,7 +96,7 @@ fn the_last_words_count() {
 }
 
 #[test]
-fn an_entry_that_lost_its_leader_is_written_over() {
+fn new_term_overwrites_uncommitted_entries() {
     let mut writer = ten();
     writer.entry(3, 9, b"other");
     writer.state(3, 8);
@@ -104,7 +104,7 @@ fn an_entry_that_lost_its_leader_is_written_over() {
 }
 
 #[test]
-fn a_snapshot_from_the_leader_moves_the_end() {
+fn committed_snapshot_advances_the_last_position() {
     let mut writer = ten();
     writer.put(5, &SnapshotRecord { index: 500, term: 4 });
     let before = read_segments(&[(0, &writer.bytes)]).unwrap();
@@ -117,7 +117,7 @@ fn a_snapshot_from_the_leader_moves_the_end() {
 }
 
 #[test]
-fn segments_are_one_chain() {
+fn segments_must_form_an_unbroken_crc_chain() {
     let first = ten();
     let mut second = Writer::after(first.crc);
     second.entry(2, 11, b"");
@@ -136,7 +136,7 @@ fn segments_are_one_chain() {
 }
 
 #[test]
-fn another_members_segment_is_found() {
+fn segment_of_another_member_is_detected() {
     let first = ten();
     let mut second = Writer { bytes: Vec::new(), crc: first.crc };
     second.frame(&Record { kind: 4, crc: first.crc, data: Vec::new() });
@@ -148,14 +148,14 @@ fn another_members_segment_is_found() {
 }
 
 #[test]
-fn missing_entries_are_found() {
+fn missing_entries_are_detected() {
     let mut writer = ten();
     writer.entry(2, 12, b"");
     assert_eq!(damage(read_segments(&[(0, &writer.bytes)])).1, "raft entries are missing");
 }
 
 #[test]
-fn a_flipped_byte_is_damage_and_says_whose() {
+fn flipped_byte_is_reported_with_offset_and_member_ids() {
     let writer = ten();
     let mut bytes = writer.preallocated();
     let middle = writer.bytes.len() / 2;
@@ -171,7 +171,7 @@ fn a_flipped_byte_is_damage_and_says_whose() {
 }
 
 #[test]
-fn a_damaged_length_does_not_pass_for_a_torn_end() {
+fn corrupt_length_is_not_mistaken_for_a_torn_write() {
     let writer = ten();
     let whole = read_segments(&[(0, &writer.bytes)]).unwrap();
     let fifth = frames(&writer.bytes)[8];
@@ -197,7 +197,7 @@ fn frames(bytes: &[u8]) -> Vec<usize> {
 }
 
 #[test]
-fn the_cluster_version_is_read_in_both_forms() {
+fn cluster_version_is_read_from_v2_and_v3_proposals() {
     let mut writer = ten();
     let old = OldProposal { method: "PUT".to_owned(), path: "/0/version".to_owned(), value: "3.5.0".to_owned() };
     writer.entry(2, 11, &old.encode_to_vec());
@@ -208,7 +208,7 @@ fn the_cluster_version_is_read_in_both_forms() {
 }
 
 #[test]
-fn a_sparse_giant_costs_nothing() {
+fn huge_sparse_segment_is_rejected_without_reading_it() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("0000000000000000-0000000000000000.wal");
     let mut bytes = ten().bytes;
@@ -226,7 +226,7 @@ fn a_sparse_giant_costs_nothing() {
 proptest! {
     /// Truncating the newest segment at any point, as a crash can, yields a shorter WAL rather than corruption.
     #[test]
-    fn any_cut_is_a_shorter_log(cut in 0_usize..4000, preallocated: bool) {
+    fn truncation_at_any_offset_yields_a_shorter_wal(cut in 0_usize..4000, preallocated: bool) {
         let mut writer = ten();
         let whole = writer.bytes.len();
         // The last entry precedes the last hard state. Its padding is zeros, so losing that changes nothing.
@@ -254,7 +254,7 @@ proptest! {
     }
 
     #[test]
-    fn noise_is_judged(bytes: Vec<u8>) {
+    fn arbitrary_bytes_never_panic(bytes: Vec<u8>) {
         let _ = read_segments(&[(0, &bytes)]);
     }
 }
@@ -264,7 +264,7 @@ proptest! {
 
     /// Corruption never causes a panic, extra entries, or wrong cluster or member IDs.
     #[test]
-    fn hostile_bytes_are_judged(
+    fn corruption_never_invents_entries_or_changes_ids(
         at in 0_usize..4000,
         near in prop::option::of((0_usize..4, 0_usize..32)),
         with in prop_oneof![prop::collection::vec(any::<u8>(), 1..4), prop::collection::vec(any::<u8>(), 1..40)],
@@ -290,7 +290,7 @@ proptest! {
 
 /// etcd chains WAL records with CRC-32C (Castagnoli). See RFC 3720, appendix B.4.
 #[test]
-fn vectors_of_the_rfc() {
+fn crc32c_matches_the_rfc_3720_test_vectors() {
     assert_eq!(crc32c_append(0, b"123456789"), 0xe306_9283);
     assert_eq!(crc32c_append(0, &[0; 32]), 0x8a91_36aa);
     assert_eq!(crc32c_append(0, &[0xff; 32]), 0x62a8_ab43);
@@ -298,7 +298,7 @@ fn vectors_of_the_rfc() {
 
 proptest::proptest! {
     #[test]
-    fn a_sum_may_be_taken_in_parts(bytes: Vec<u8>, cut: proptest::sample::Index) {
+    fn crc_can_be_computed_incrementally(bytes: Vec<u8>, cut: proptest::sample::Index) {
         let (head, tail) = bytes.split_at(cut.index(bytes.len() + 1));
         proptest::prop_assert_eq!(crc32c_append(crc32c_append(0, head), tail), crc32c_append(0, &bytes));
     }
